@@ -1,6 +1,6 @@
 # Three brokers with TLS, closed to clients without an API key. docs/install.md#docker-compose has the details.
 #
-#   docker compose run --rm first-key    builds the image, starts the cluster, and prints an admin key
+#   docker compose run --rm first-key    builds the image, starts the cluster, and prints an admin API key
 #   docker compose down                  stops it and keeps the data; with --volumes it deletes data and secrets
 name: synod
 
@@ -87,7 +87,7 @@ services:
     ports: ['127.0.0.1:8082:8080', '127.0.0.1:19094:9094']
     volumes: ['data-3:/data', 'secrets:/etc/synod:ro']
 
-  # Runs only on request. It keeps no log, so the key appears only on your terminal.
+  # Runs only on request. It keeps no log, so the API key appears only on your terminal.
   first-key:
     <<: *container
     profiles: [tools]

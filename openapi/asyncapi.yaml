@@ -610,7 +610,7 @@ components:
           type: string
           minLength: 1
           maxLength: 32768
-          description: A key, a token or a JWT.
+          description: An API key, a token or a JWT.
       required:
         - type
         - id

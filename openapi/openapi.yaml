@@ -40,7 +40,7 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: An API key or a token. A cluster without keys that only its own machine can reach needs neither.
+      description: An API key or a token. A cluster without API keys that only its own machine can reach needs neither.
   responses:
     Problem:
       description: |-
@@ -841,7 +841,7 @@ components:
           type: string
           minLength: 1
           maxLength: 32768
-          description: A key, a token or a JWT.
+          description: An API key, a token or a JWT.
       required:
         - type
         - id
@@ -3551,7 +3551,7 @@ components:
           description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
         owner:
           type: string
-          description: With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.
+          description: With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that API key owns the schedule. Otherwise the caller does.
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
@@ -3696,7 +3696,7 @@ components:
         - at
         - owner
       description: Only a caller that may read the topic gets the fields of the record.
-    ScheduleMove:
+    ScheduleChange:
       type: object
       properties:
         delay:
@@ -3899,13 +3899,13 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
-        earliest:
+        logStart:
           type: integer
           minimum: 0
           maximum: 9007199254740991
           description: The first retained offset.
           format: int64
-        latest:
+        highWatermark:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -3920,8 +3920,8 @@ components:
       required:
         - topic
         - partition
-        - earliest
-        - latest
+        - logStart
+        - highWatermark
     LeaderMove:
       type: object
       properties:
@@ -4228,7 +4228,7 @@ components:
         paused:
           type: boolean
           description: A paused group delivers no records. Workers can still settle the ones they have.
-        members:
+        memberCount:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -4248,13 +4248,13 @@ components:
           maximum: 9007199254740991
           description: The age of the oldest record that counts as lag, or 0.
           format: int64
-        leased:
+        running:
           type: integer
           minimum: 0
           maximum: 9007199254740991
           description: Records that are running. Of a member, only the first in each partition counts.
           format: int64
-        waiting:
+        delayed:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -4289,8 +4289,8 @@ components:
         blockedBy:
           type: string
           enum:
-            - leased
-            - waiting
+            - running
+            - delayed
             - parked
             - key
             - shard
@@ -4307,12 +4307,12 @@ components:
         - topic
         - mode
         - paused
-        - members
+        - memberCount
         - verdict
         - lag
         - lagMs
-        - leased
-        - waiting
+        - running
+        - delayed
         - parked
         - unknownPartitions
         - stuckPartitions
@@ -4458,13 +4458,13 @@ components:
           maximum: 9007199254740991
           description: The age of the oldest record that counts as lag, or 0.
           format: int64
-        leased:
+        running:
           type: integer
           minimum: 0
           maximum: 9007199254740991
           description: Records that are running. Of a member, only the first in each partition counts.
           format: int64
-        waiting:
+        delayed:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -4499,8 +4499,8 @@ components:
         blockedBy:
           type: string
           enum:
-            - leased
-            - waiting
+            - running
+            - delayed
             - parked
             - key
             - shard
@@ -4520,13 +4520,13 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "Records that count towards `maxOpen`: leased, waiting or parked."
+          description: "Records that count towards `maxOpen`: running, delayed or parked."
           format: int64
         lost:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
+          description: Records that were trimmed before they were acknowledged, and delayed or parked ones that were erased or expired.
           format: int64
         members:
           type: array
@@ -4546,8 +4546,8 @@ components:
         - verdict
         - lag
         - lagMs
-        - leased
-        - waiting
+        - running
+        - delayed
         - parked
         - unknownPartitions
         - stuckPartitions
@@ -4621,7 +4621,7 @@ components:
           type: integer
           minimum: 1
           maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          description: The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
           format: int64
         deadLetterTopic:
           type:
@@ -4658,7 +4658,7 @@ components:
             description: The partition number, starting at 0.
             format: int64
           description: Empty for a standby member.
-        leased:
+        running:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -4673,7 +4673,7 @@ components:
       required:
         - member
         - partitions
-        - leased
+        - running
         - heardMs
     GroupPartition:
       type: object
@@ -4718,13 +4718,13 @@ components:
           format: int64
         stuck:
           $ref: "#/components/schemas/StuckRecord"
-        leased:
+        running:
           type: integer
           minimum: 0
           maximum: 9007199254740991
           description: Records that queue workers or HTTP workers hold. Members report theirs in `members`.
           format: int64
-        waiting:
+        delayed:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -4739,8 +4739,8 @@ components:
       required:
         - partition
         - nextOffset
-        - leased
-        - waiting
+        - running
+        - delayed
         - parked
     StuckRecord:
       type: object
@@ -4888,7 +4888,7 @@ components:
           type: integer
           minimum: 1
           maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          description: The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
           format: int64
         deadLetterTopic:
           type:
@@ -5074,16 +5074,16 @@ components:
           description: Why the last attempt failed.
         holder:
           type: string
-          description: "Leased: the name of the worker, if it gave one."
+          description: "Running: the name of the worker, if it gave one."
         leasedAt:
           type: string
           format: date-time
-          description: "Leased: since when. Omitted for members, which report only positions."
+          description: "Running: since when. Omitted for members, which report only positions."
           example: 2026-01-31T12:00:00.000Z
         nextAttemptAt:
           type: string
           format: date-time
-          description: "Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key."
+          description: "Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key."
           example: 2026-01-31T12:00:00.000Z
         parkedAt:
           type: string
@@ -5154,7 +5154,7 @@ components:
             - park
             - replay
             - dismiss
-          description: "`retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done."
+          description: "`retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done."
         records:
           type: array
           items:
@@ -5167,11 +5167,11 @@ components:
         state:
           type: string
           enum:
-            - leased
-            - waiting
+            - running
+            - delayed
             - parked
-          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-          example: waiting
+          description: "`running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator."
+          example: delayed
         error:
           type: string
           maxLength: 1000
@@ -5891,10 +5891,10 @@ components:
           example: api-key:KijqdREQEUr1
         name:
           type: string
-          description: The name of the key, followed by the subject of a token.
+          description: The name of the API key, followed by the subject of a token.
         isOpen:
           type: boolean
-          description: The cluster has no keys and asks for none.
+          description: The cluster has no API keys and asks for none.
         grants:
           type: array
           items:
@@ -6043,7 +6043,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: "A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them."
+          description: "A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them."
           example:
             - read:orders-*
         subject:
@@ -6097,7 +6097,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -6105,12 +6105,12 @@ components:
         createdAt:
           type: string
           format: date-time
-          description: When the key was created.
+          description: When the API key was created.
           example: 2026-01-31T12:00:00.000Z
         expiresAt:
           type: string
           format: date-time
-          description: When the key expires.
+          description: When the API key expires.
           example: 2026-01-31T12:00:00.000Z
         brokersBehind:
           type: array
@@ -6226,7 +6226,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -6234,7 +6234,7 @@ components:
         expiresAt:
           type: string
           format: date-time
-          description: "When the key expires. Default: never."
+          description: "When the API key expires. Default: never."
           example: 2026-01-31T12:00:00.000Z
       required:
         - name
@@ -6270,7 +6270,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -6278,12 +6278,12 @@ components:
         createdAt:
           type: string
           format: date-time
-          description: When the key was created.
+          description: When the API key was created.
           example: 2026-01-31T12:00:00.000Z
         expiresAt:
           type: string
           format: date-time
-          description: When the key expires.
+          description: When the API key expires.
           example: 2026-01-31T12:00:00.000Z
       required:
         - id
@@ -6308,7 +6308,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -6316,17 +6316,17 @@ components:
         createdAt:
           type: string
           format: date-time
-          description: When the key was created.
+          description: When the API key was created.
           example: 2026-01-31T12:00:00.000Z
         expiresAt:
           type: string
           format: date-time
-          description: When the key expires.
+          description: When the API key expires.
           example: 2026-01-31T12:00:00.000Z
         lastUsedAt:
           type: string
           format: date-time
-          description: When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
+          description: When the API key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
           example: 2026-01-31T12:00:00.000Z
       required:
         - id
@@ -6351,7 +6351,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -6359,12 +6359,12 @@ components:
         createdAt:
           type: string
           format: date-time
-          description: When the key was created.
+          description: When the API key was created.
           example: 2026-01-31T12:00:00.000Z
         expiresAt:
           type: string
           format: date-time
-          description: When the key expires.
+          description: When the API key expires.
           example: 2026-01-31T12:00:00.000Z
         brokersBehind:
           type: array
@@ -6404,7 +6404,7 @@ components:
             - string
             - "null"
           format: date-time
-          description: When the key expires. `null` means never.
+          description: When the API key expires. `null` means never.
           example: 2026-01-31T12:00:00.000Z
       additionalProperties: false
     LimitsChange:
@@ -6807,7 +6807,7 @@ components:
         apiKeyId:
           type: string
           pattern: ^[\dA-Za-z]{12}$
-          description: The id of the key that becomes the owner.
+          description: The id of the API key that becomes the owner.
       required:
         - apiKeyId
       additionalProperties: false
@@ -6844,15 +6844,6 @@ components:
       description: The name of a consumer group, with at most 255 bytes.
       name: group
       in: path
-    pageToken-query:
-      schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
-      required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
-      in: query
     consistency-query:
       schema:
         type: string
@@ -6875,17 +6866,14 @@ components:
       description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
       name: read-after
       in: header
-    limit-query:
+    pageToken-query:
       schema:
-        type: integer
-        format: int64
-        minimum: 1
-        maximum: 1000
-        default: 100
-        description: The maximum number of items.
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
       required: false
-      description: The maximum number of items.
-      name: limit
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
       in: query
     partition-path:
       schema:
@@ -6899,6 +6887,18 @@ components:
       description: The partition number, starting at 0.
       name: partition
       in: path
+    limit-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 1000
+        default: 100
+        description: The maximum number of items.
+      required: false
+      description: The maximum number of items.
+      name: limit
+      in: query
     acks-query:
       schema:
         type: string
@@ -7048,15 +7048,6 @@ components:
       description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
       name: producer-gaps
       in: header
-    prefix-query:
-      schema:
-        type: string
-        maxLength: 249
-        description: List only names with this prefix.
-      required: false
-      description: List only names with this prefix.
-      name: prefix
-      in: query
     maxBytes-query:
       schema:
         type: integer
@@ -7145,6 +7136,15 @@ components:
       description: Your name for the issuer.
       name: issuer
       in: path
+    prefix-query:
+      schema:
+        type: string
+        maxLength: 249
+        description: List only names with this prefix.
+      required: false
+      description: List only names with this prefix.
+      name: prefix
+      in: query
     record-headers-base64-header:
       schema:
         type: string
@@ -7264,28 +7264,17 @@ components:
       description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
       name: member
       in: query
-    sort-query:
-      schema:
-        type: string
-        enum:
-          - name
-          - state
-        description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-      required: false
-      description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-      name: sort
-      in: query
     state-query:
       schema:
         type: string
         enum:
-          - leased
-          - waiting
+          - running
+          - delayed
           - parked
-        description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-        example: waiting
+        description: "`running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator."
+        example: delayed
       required: true
-      description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+      description: "`running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator."
       name: state
       in: query
     operation-path:
@@ -7302,10 +7291,10 @@ components:
       schema:
         type: string
         pattern: ^(?:api-key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$
-        description: "`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+        description: "`api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
         example: api-key:KijqdREQEUr1
       required: true
-      description: "`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+      description: "`api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
       name: owner
       in: path
   headers:
@@ -7571,7 +7560,7 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: alterTopic
+      operationId: updateTopic
       tags:
         - topics
       summary: Change a topic’s settings or add partitions
@@ -8352,7 +8341,7 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: moveSchedule
+      operationId: updateSchedule
       tags:
         - schedules
       summary: Change when a schedule is due
@@ -8385,7 +8374,7 @@ paths:
             example:
               delay: 2h
             schema:
-              $ref: "#/components/schemas/ScheduleMove"
+              $ref: "#/components/schemas/ScheduleChange"
       responses:
         "200":
           description: It is due at the new time.
@@ -9750,35 +9739,8 @@ paths:
       operationId: listGroups
       tags:
         - groups
-      summary: List the consumer groups of all topics
+      summary: List the consumer groups
       description: Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
-      x-problems:
-        - invalid-cursor
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/prefix-query"
-        - $ref: "#/components/parameters/limit-query"
-        - $ref: "#/components/parameters/pageToken-query"
-        - $ref: "#/components/parameters/sort-query"
-      responses:
-        "200":
-          description: A page of groups.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupList"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/groups:
-    get:
-      operationId: listTopicGroups
-      tags:
-        - groups
-      summary: List the consumer groups of a topic
-      description: Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9788,11 +9750,28 @@ paths:
         - partition-stopped
         - outcome-unknown
       parameters:
-        - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/prefix-query"
         - $ref: "#/components/parameters/limit-query"
         - $ref: "#/components/parameters/pageToken-query"
-        - $ref: "#/components/parameters/sort-query"
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: List only the groups of this topic.
+            example: orders
+          required: false
+          description: List only the groups of this topic.
+          name: topic
+          in: query
+        - schema:
+            type: string
+            enum:
+              - name
+              - state
+            description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          required: false
+          description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          name: sort
+          in: query
       responses:
         "200":
           description: A page of groups.
@@ -9901,7 +9880,7 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: alterGroup
+      operationId: updateGroup
       tags:
         - groups
       summary: Pause or resume a consumer group, or change its settings
@@ -10067,8 +10046,8 @@ paths:
       operationId: listGroupRecords
       tags:
         - groups
-      summary: List the records that are running, waiting or parked
-      description: Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      summary: List the records that are running, delayed or parked
+      description: Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -10133,7 +10112,7 @@ paths:
           application/json:
             example:
               action: retry
-              state: waiting
+              state: delayed
             schema:
               $ref: "#/components/schemas/RecordAction"
       responses:
@@ -10150,7 +10129,7 @@ paths:
       operationId: listGroupErrors
       tags:
         - groups
-      summary: Count the running, waiting or parked records by their last error
+      summary: Count the running, delayed or parked records by their last error
       description: Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
       x-problems:
         - topic-not-found
@@ -10290,44 +10269,8 @@ paths:
       operationId: listWebhooks
       tags:
         - webhooks
-      summary: List the webhooks of all topics
+      summary: List the webhooks
       description: Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
-      x-problems:
-        - invalid-cursor
-        - replica-behind
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 100
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - $ref: "#/components/parameters/pageToken-query"
-      responses:
-        "200":
-          description: A page of webhooks.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/WebhookList"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/webhooks:
-    get:
-      operationId: listTopicWebhooks
-      tags:
-        - webhooks
-      summary: List the webhooks of a topic
-      description: Sorted by name. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -10338,7 +10281,6 @@ paths:
         - partition-stopped
         - outcome-unknown
       parameters:
-        - $ref: "#/components/parameters/topic-path"
         - schema:
             type: integer
             format: int64
@@ -10351,6 +10293,15 @@ paths:
           name: limit
           in: query
         - $ref: "#/components/parameters/pageToken-query"
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: List only the webhooks of this topic.
+            example: orders
+          required: false
+          description: List only the webhooks of this topic.
+          name: topic
+          in: query
       responses:
         "200":
           description: A page of webhooks.
@@ -10447,7 +10398,7 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: alterCluster
+      operationId: updateCluster
       tags:
         - cluster
       summary: Name the cluster
@@ -10972,7 +10923,7 @@ paths:
       tags:
         - access
       summary: Create a short-lived token for a browser or an end user
-      description: A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+      description: An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
       x-problems:
         - malformed-json
         - unknown-field
@@ -11006,7 +10957,7 @@ paths:
       tags:
         - access
       summary: Create a ticket for an EventSource or a WebSocket, which cannot send headers
-      description: A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+      description: A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
       x-problems:
         - malformed-json
         - unknown-field
@@ -11036,7 +10987,7 @@ paths:
       tags:
         - access
       summary: Log a browser in, for the broker’s own pages
-      description: Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+      description: Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
       x-problems:
         - invalid-config
       responses:
@@ -11053,7 +11004,7 @@ paths:
       tags:
         - access
       summary: Remove the login cookie from the browser
-      description: Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+      description: Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
       x-problems:
         - invalid-config
       security: []
@@ -11070,8 +11021,8 @@ paths:
       operationId: createApiKey
       tags:
         - access
-      summary: Create a key
-      description: Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+      summary: Create an API key
+      description: Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field
@@ -11115,8 +11066,8 @@ paths:
       operationId: listApiKeys
       tags:
         - access
-      summary: List the keys, without their secrets
-      description: The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+      summary: List the API keys, without their secrets
+      description: The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
       x-problems:
         - invalid-cursor
       parameters:
@@ -11124,7 +11075,7 @@ paths:
         - $ref: "#/components/parameters/pageToken-query"
       responses:
         "200":
-          description: A page of keys.
+          description: A page of API keys.
           content:
             application/json:
               schema:
@@ -11136,7 +11087,7 @@ paths:
       operationId: getApiKey
       tags:
         - access
-      summary: Show a key, without its secret
+      summary: Show an API key, without its secret
       description: "`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`."
       x-problems:
         - not-found
@@ -11144,7 +11095,7 @@ paths:
         - $ref: "#/components/parameters/apiKey-path"
       responses:
         "200":
-          description: The key.
+          description: The API key.
           headers:
             ETag:
               schema:
@@ -11159,11 +11110,11 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: alterApiKey
+      operationId: updateApiKey
       tags:
         - access
-      summary: Change the grants, limits, name or expiry of a key
-      description: "A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`."
+      summary: Change the grants, limits, name or expiry of an API key
+      description: "A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`."
       x-problems:
         - not-found
         - etag-mismatch
@@ -11216,8 +11167,8 @@ paths:
       operationId: revokeApiKey
       tags:
         - access
-      summary: Revoke a key and its tokens
-      description: Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+      summary: Revoke an API key and its tokens
+      description: Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
       x-problems:
         - not-found
         - etag-mismatch
@@ -11419,8 +11370,8 @@ paths:
       operationId: transferOwnedWork
       tags:
         - access
-      summary: Give the schedules, webhooks and dead letters of an owner to a key
-      description: Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+      summary: Give the schedules, webhooks and dead letters of an owner to an API key
+      description: Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field
@@ -11452,7 +11403,7 @@ paths:
               $ref: "#/components/schemas/WorkTransfer"
       responses:
         "200":
-          description: The work that the key has taken over.
+          description: The work that the API key has taken over.
           content:
             application/json:
               schema:

@@ -24,7 +24,7 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: An API key or a token. A cluster without keys that only its own machine can reach needs neither.
+      description: An API key or a token. A cluster without API keys that only its own machine can reach needs neither.
   responses:
     Problem:
       description: |-
@@ -1093,7 +1093,7 @@ components:
           type: integer
           minimum: 1
           maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          description: The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
           format: int64
         deadLetterTopic:
           type:
@@ -1203,7 +1203,7 @@ components:
           type: integer
           minimum: 1
           maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          description: The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
           format: int64
         deadLetterTopic:
           type:
@@ -1518,7 +1518,7 @@ components:
             type: string
             pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: What the key allows.
+          description: What the API key allows.
           example:
             - read:orders-*
         limits:
@@ -1526,12 +1526,12 @@ components:
         createdAt:
           type: string
           format: date-time
-          description: When the key was created.
+          description: When the API key was created.
           example: 2026-01-31T12:00:00.000Z
         expiresAt:
           type: string
           format: date-time
-          description: When the key expires.
+          description: When the API key expires.
           example: 2026-01-31T12:00:00.000Z
         hash:
           type: string
@@ -1558,7 +1558,7 @@ components:
             - sha256
             - sha512
           additionalProperties: false
-          description: The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
+          description: The verifiers for Kafka’s clients. Their holder can pose as a broker towards this API key’s clients.
       required:
         - id
         - name
@@ -1607,12 +1607,12 @@ components:
           type: array
           items:
             type: string
-          description: The ids of the keys that work again from now on.
+          description: The ids of the API keys that work again from now on.
         existing:
           type: array
           items:
             type: string
-          description: The ids that the cluster already had. These keys are unchanged.
+          description: The ids that the cluster already had. These API keys are unchanged.
         brokersBehind:
           type: array
           items:
@@ -1716,7 +1716,7 @@ components:
           items:
             $ref: "#/components/schemas/ApiKeyCopy"
           maxItems: 1000
-          description: The keys.
+          description: The API keys.
       required:
         - items
       additionalProperties: false
@@ -2129,7 +2129,7 @@ paths:
       tags:
         - tools
       summary: Read the consumer groups of a topic, for a backup
-      description: Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+      description: Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with running records as delayed. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -2538,7 +2538,7 @@ paths:
       operationId: listApiKeyCopies
       tags:
         - tools
-      summary: Read the keys with their hashes, for a backup
+      summary: Read the API keys with their hashes, for a backup
       description: Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
       x-problems:
         - invalid-cursor
@@ -2550,7 +2550,7 @@ paths:
         - $ref: "#/components/parameters/pageToken-query"
       responses:
         "200":
-          description: A page of keys.
+          description: A page of API keys.
           content:
             application/json:
               schema:
@@ -2561,8 +2561,8 @@ paths:
       operationId: restoreApiKeys
       tags:
         - tools
-      summary: Restore keys, so that their secrets work again
-      description: Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
+      summary: Restore API keys, so that their secrets work again
+      description: Adds all API keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first API key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field

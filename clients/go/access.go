@@ -52,7 +52,7 @@ func WithCertificate(certFile, keyFile string) Option {
 
 // TokenSpec is all optional.
 type TokenSpec struct {
-	// Grants is a subset of the key's grants, such as "read:orders". Nil means all of them.
+	// Grants is a subset of the API key's grants, such as "read:orders". Nil means all of them.
 	Grants []string
 	// Subject names the token's user in the audit log.
 	Subject string
@@ -159,7 +159,7 @@ func (a *access) set(credential string) error {
 	return nil
 }
 
-// credential returns the key or token to send, or nil. It asks for a new token if the current one is expired, which
+// credential returns the API key or token to send, or nil. It asks for a new token if the current one is expired, which
 // may be nil. Errors are *NoResponse.
 func (a *access) credential(ctx context.Context, expired *string) (*string, error) {
 	if current := a.current.Load(); current != expired || a.ask == nil {

@@ -16,7 +16,7 @@ import { Keys, useKeys } from './keys.tsx'
 import { keysText } from './sentences.ts'
 
 const TABS = [
-  ['', 'Keys'],
+  ['', 'API keys'],
   ['issuers', 'Issuers'],
   ['audit', 'Audit log'],
 ] as const
@@ -31,7 +31,7 @@ export function Access({ params: [tab = ''] }: ScreenProps) {
   const create = (
     <Button look="primary" needs={['admin']} onClick={() => setCreating(true)}>
       <Icon name="plus" size={14} />
-      {isOpen ? 'Create the first key' : 'Create key'}
+      {isOpen ? 'Create the first API key' : 'Create API key'}
     </Button>
   )
   const onClose = (): void => {
@@ -55,10 +55,10 @@ export function Access({ params: [tab = ''] }: ScreenProps) {
         {!isOpen && create}
       </PageHead>
       {isOpen ? (
-        <Empty title="This cluster asks for no key">
+        <Empty title="This cluster asks for no API key">
           <p class="muted">
-            Every client that reaches this broker may read, change and delete everything. The first key ends
-            that, and starts the audit log. <a href={docsLink('access')}>How access control works</a>
+            Every client that reaches this broker may read, change and delete everything. The first API key
+            ends that, and starts the audit log. <a href={docsLink('access')}>How access control works</a>
           </p>
           {create}
         </Empty>

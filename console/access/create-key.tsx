@@ -43,7 +43,7 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
   }
   return (
     <Confirm
-      title={isFirst ? 'Create the first key' : 'Create a key'}
+      title={isFirst ? 'Create the first API key' : 'Create an API key'}
       verb="Create"
       command={isValid ? curlFor('POST /v1/api-keys', spec) : undefined}
       isInvalid={!isValid}
@@ -52,7 +52,7 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
     >
       <TextField
         label="Name"
-        hint={names.includes(name) ? 'Another key has this name too.' : ''}
+        hint={names.includes(name) ? 'Another API key has this name too.' : ''}
         autofocus
         placeholder="checkout-service"
         mistake={name !== '' && !KEY_NAME.test(name) && NAME_HINT}
@@ -61,10 +61,10 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
       />
       {isFirst ? (
         <div class="note attention">
-          <b>From then on, every request needs a key.</b>
+          <b>From then on, every request needs an API key.</b>
           <p>
-            Programs that use this cluster without one stop working. This key is yours: it may do everything,
-            and this page logs in with it. Then create a key for each service.
+            Programs that use this cluster without one stop working. This API key is yours: it may do
+            everything, and this page logs in with it. Then create an API key for each service.
           </p>
         </div>
       ) : (
@@ -86,11 +86,11 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
 function Secret({ created }: { created: Schemas['CreatedApiKey'] }) {
   const { name, secret: key, grants } = created
   const { purpose, command } = firstCommand(grants, currentBroker.value.url)
-  const behind = behindText(created, 'rejects the key')
+  const behind = behindText(created, 'rejects the API key')
   return (
     <SecretDialog
-      label={`The key ${name}`}
-      title={`The key ${name} is ready`}
+      label={`The API key ${name}`}
+      title={`The API key ${name} is ready`}
       secret={key}
       reason="The cluster stores only a hash, so it cannot show it again."
     >

@@ -50,7 +50,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
   const revoke = async (): Promise<void> => {
     const revoked = await body(api.DELETE('/v1/api-keys/{apiKey}', { params: { path: { apiKey: id } } }))
     onDone(
-      `The key ${name} is revoked. ${behindText(revoked, 'accepts the key') ?? 'Every broker rejects it.'}`,
+      `The API key ${name} is revoked. ${behindText(revoked, 'accepts the API key') ?? 'Every broker rejects it.'}`,
     )
   }
   return (
@@ -68,14 +68,16 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
       <div class="note trouble">
         <b>
           {isOwn(subject)
-            ? 'You are logged in with this key.'
+            ? 'You are logged in with this API key.'
             : details === undefined
               ? 'It may be in use.'
               : details.lastUsedAt === undefined
                 ? 'No running broker has seen it in use.'
                 : `It was last used ${agoText(details.lastUsedAt)}.`}
         </b>
-        <p>The key and its tokens stop working at once, and their connections end. This cannot be undone.</p>
+        <p>
+          The API key and its tokens stop working at once, and their connections end. This cannot be undone.
+        </p>
       </div>
       <EndingWork owner={`api-key:${id}`} />
       {warning && <p class="note attention">{warning}</p>}
@@ -98,7 +100,7 @@ export function ChangeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
   const alter = async (): Promise<void> => {
     const params = { path: { apiKey: id }, header: { 'if-match': etag! } }
     const changed = await body(api.PATCH('/v1/api-keys/{apiKey}', { params, body: change }))
-    onDone(`The key ${name} has its new rights. ${behindText(changed, 'applies the old ones') ?? ''}`)
+    onDone(`The API key ${name} has its new rights. ${behindText(changed, 'applies the old ones') ?? ''}`)
   }
   return (
     <Confirm

@@ -59,19 +59,19 @@ export function Keys({ query }: { query: Query<readonly Key[]> }) {
         const page = wanted.search === search ? Math.min(wanted.page, lastPage) : 0
         return (
           <div class="stack">
-            <SearchField label="Find a key" placeholder="Name, id or topic" />
+            <SearchField label="Find an API key" placeholder="Name, id or topic" />
             {outcome && (
               <p class="note" role="status">
                 {outcome}
               </p>
             )}
             {found.length === 0 ? (
-              <Empty title={search === '' ? 'No keys yet' : `No key mentions “${search}”`} />
+              <Empty title={search === '' ? 'No API keys yet' : `No API key mentions “${search}”`} />
             ) : (
               <table class="key-table">
                 <thead>
                   <tr>
-                    <th>Key</th>
+                    <th>API key</th>
                     <th>May</th>
                     <th>Last used</th>
                     <th>Expires</th>
@@ -95,7 +95,7 @@ export function Keys({ query }: { query: Query<readonly Key[]> }) {
               total={found.length}
               onChange={(next) => setWanted({ search, page: next })}
             />
-            <p class="small faint">Brokers forget the last use of a key when they restart.</p>
+            <p class="small faint">Brokers forget the last use of an API key when they restart.</p>
             {open && <open.Change subject={open.subject} all={all} onDone={setOutcome} onClose={onClose} />}
           </div>
         )

@@ -19,7 +19,7 @@ export function EndingWork({ owner }: { owner: string }) {
   }
   return (
     <p class="note attention">
-      {text} <a href={docsLink('owners')}>A key can take over what stops.</a>
+      {text} <a href={docsLink('owners')}>An API key can take over what stops.</a>
     </p>
   )
 }

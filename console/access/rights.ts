@@ -33,7 +33,7 @@ export interface Permission {
 const CLUSTER_WIDE: Partial<Record<Purpose, string>> = {
   observe: 'Sees brokers, topics, groups and metrics, but no records.',
   operate: 'Also moves partitions, and drains and removes brokers. It reads no records.',
-  admin: 'Reads and deletes all records, and creates and revokes keys. No service needs this.',
+  admin: 'Reads and deletes all records, and creates and revokes API keys. No service needs this.',
 }
 
 export const takesTopics = (purpose: Purpose): boolean => CLUSTER_WIDE[purpose] === undefined
@@ -70,7 +70,7 @@ export const isKeyPattern = (text: string): boolean => GRANT.test(`read:t/${text
 
 const TOPIC_EFFECTS: Partial<Record<Purpose, string>> = {
   work: 'Reads the topic as a worker or consumer of that group.',
-  transact: 'Uses this id with a Kafka producer, and takes it over from other keys.',
+  transact: 'Uses this id with a Kafka producer, and takes it over from other API keys.',
   manage: 'Creates, changes, trims and deletes the topic and its groups.',
 }
 

@@ -20,7 +20,7 @@ export function keysText(all: readonly Key[], nowMs: number): string {
   const soon = keys.filter((key) => msLeft(key, nowMs) < SOON_MS).length - expired
   const isPublic = all.some(({ id, grants }) => id === ANONYMOUS && grants.length > 0)
   return [
-    `The cluster has ${plural(keys.length, 'key')}.`,
+    `The cluster has ${plural(keys.length, 'API key')}.`,
     expired > 0 && `${countText(expired)} ${expired === 1 ? 'has' : 'have'} expired.`,
     soon > 0 && `${countText(soon)} ${soon === 1 ? 'expires' : 'expire'} within a week.`,
     isPublic ? 'Some topics are open to callers without credentials.' : 'Every caller needs credentials.',
@@ -38,10 +38,10 @@ export function lockoutText(
 ): string | undefined {
   const others = all.filter(({ id }) => id !== key.id && id !== ANONYMOUS)
   if (grants === undefined && others.length === 0)
-    return 'This is the last key. Without keys and issuers, a cluster is open to its own machine if it is local, open to everyone if it is insecure, and otherwise closed to all.'
+    return 'This is the last API key. Without keys and issuers, a cluster is open to its own machine if it is local, open to everyone if it is insecure, and otherwise closed to all.'
   const isAdmin = (each: Key) => each.grants.includes('admin') && msLeft(each, nowMs) > 0
   if (!isAdmin(key) || grants?.includes('admin') === true || others.some(isAdmin)) return undefined
-  return 'This is the last key that may do everything. Unless an issuer gives that right, only someone with the cluster secret can create keys afterwards.'
+  return 'This is the last API key that may do everything. Unless an issuer gives that right, only someone with the cluster secret can create keys afterwards.'
 }
 
 export function behindText(
@@ -60,7 +60,7 @@ export function firstCommand(
   const call = { baseUrl, method: 'GET', needsKey: true }
   const topic = patternsOf(grants, ['read']).find((pattern) => !pattern.endsWith('*'))
   return topic === undefined
-    ? { purpose: 'shows what the key may do', command: curlOf({ ...call, path: '/v1/whoami' }) }
+    ? { purpose: 'shows what the API key may do', command: curlOf({ ...call, path: '/v1/whoami' }) }
     : {
         purpose: `reads the latest records of ${topic}`,
         command: curlOf({ ...call, path: `/v1/topics/${topic}/records`, query: { from: '-1' } }),

@@ -33,7 +33,7 @@ const HARMLESS = [
   'createTicket',
 ]
 const FIRST_KEY_WARNING =
-  'After the first key, the cluster rejects callers without one. Save the key from the response.'
+  'After the first API key, the cluster rejects callers without one. Save the key from the response.'
 const FIRST_FRAME = {
   type: 'subscribe',
   id: '1',
@@ -85,7 +85,7 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
         <CodeLine code={isSocket ? wscatOf(call) : curlOf(call)} />
         {needsKey && needsLogin.value && (
           <>
-            <p>This cluster asks for a key. Log in to make the call with its grants.</p>
+            <p>This cluster asks for an API key. Log in to make the call with its grants.</p>
             <LoginForm />
           </>
         )}
@@ -136,7 +136,7 @@ function deletionBy(operationId: string, { params, body }: Call): Deletion | und
     const { config, beforeOffset } = JSON.parse(body as string) as { config?: object; beforeOffset: number }
     if (operationId === 'trimPartition')
       return { kind: 'trim', partition: Number(params?.['partition']), beforeOffset }
-    return operationId === 'alterTopic' && config ? { kind: 'settings', config } : undefined
+    return operationId === 'updateTopic' && config ? { kind: 'settings', config } : undefined
   } catch {
     // A body that is not JSON deletes nothing, because the broker rejects it.
     return undefined

@@ -74,10 +74,10 @@ function useGroupPages(topic: string | undefined, prefix: string) {
     `${topic}/${prefix}`,
     async (page, signal) => {
       const query = { prefix, sort: 'state', limit: PAGE_SIZE, ...page } as const
-      const call =
-        topic === undefined
-          ? api.GET('/v1/groups', { params: { query }, signal })
-          : api.GET('/v1/topics/{topic}/groups', { params: { path: { topic }, query }, signal })
+      const call = api.GET('/v1/groups', {
+        params: { query: { ...query, ...(topic !== undefined && { topic }) } },
+        signal,
+      })
       return { ...(await body(call)), prefix }
     },
     REFRESH_MS,
@@ -121,7 +121,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
           <th class="number wide-only">Oldest</th>
           <th class="number wide-only">Done/s</th>
           <th class="number wide-only">Members</th>
-          <th class="number wide-only">Waiting</th>
+          <th class="number wide-only">Delayed</th>
           <th class="number wide-only">Parked</th>
         </tr>
       </thead>
@@ -134,8 +134,8 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
             lag,
             lagMs,
             rates,
-            members,
-            waiting,
+            memberCount,
+            delayed,
             parked,
             unknownPartitions,
             verdict,
@@ -160,10 +160,10 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
               <td class={lag ? 'number' : 'number faint'}>{unknownPartitions ? UNKNOWN : countText(lag)}</td>
               <td class="number wide-only muted">{lagMs > 0 && durationText(lagMs)}</td>
               <td class={`number wide-only ${rates?.done ? '' : 'faint'}`}>{decimalText(rates?.done)}</td>
-              <td class={`number wide-only ${members ? '' : 'faint'}`}>
-                {mode === 'ordered' && countText(members)}
+              <td class={`number wide-only ${memberCount ? '' : 'faint'}`}>
+                {mode === 'ordered' && countText(memberCount)}
               </td>
-              <td class={`number wide-only ${waiting ? '' : 'faint'}`}>{countText(waiting)}</td>
+              <td class={`number wide-only ${delayed ? '' : 'faint'}`}>{countText(delayed)}</td>
               <td class={`number wide-only ${parked ? 'attention' : 'faint'}`}>{countText(parked)}</td>
             </tr>
           )

@@ -95,7 +95,7 @@ function Progress({ group, onChange, onChanged }: ChangeProps & { onChanged: () 
   return (
     <>
       <LagChart group={group} />
-      {(progressCommand(group) === undefined || group.leased + group.waiting + group.parked > 0) && (
+      {(progressCommand(group) === undefined || group.running + group.delayed + group.parked > 0) && (
         <Jobs group={group} onChanged={onChanged} />
       )}
       <div class="columns">
@@ -171,7 +171,7 @@ function LagChart({ group }: { group: LoadedGroup }) {
 
 /** Describes the workers of a group that has no connected members. The coordinator knows them only from their requests. */
 function Workers({ group }: { group: LoadedGroup }) {
-  const { topic, name, mode, fetches, leased } = group
+  const { topic, name, mode, fetches, running } = group
   if (webhookNameOf(name) !== undefined)
     return (
       <p class="muted">
@@ -194,8 +194,8 @@ function Workers({ group }: { group: LoadedGroup }) {
     <div class="stack muted">
       <p>
         {fetches > 0
-          ? leased > 0
-            ? `Workers are processing ${plural(leased, 'record')}. Their names are in the tab Running.`
+          ? running > 0
+            ? `Workers are processing ${plural(running, 'record')}. Their names are in the tab Running.`
             : 'Workers are waiting for records.'
           : 'None right now.'}
       </p>

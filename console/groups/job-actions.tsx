@@ -114,7 +114,7 @@ export function ActionDialog({
     paused &&
       (action === 'retry' || action === 'replay') &&
       'The group is paused, so they wait until it is resumed.',
-    action === 'park' && state === 'leased' && 'Its worker may already have done a part of the work.',
+    action === 'park' && state === 'running' && 'Its worker may already have done a part of the work.',
     action === 'park' && mode === 'ordered' && 'An ordered group cannot replay a parked record.',
     action === 'park' &&
       config.deadLetterTopic !== null &&

@@ -114,9 +114,9 @@ function Rows({ group, state, items, records, tick }: RowsProps) {
           <th class="id">Record</th>
           <th class="key">Key</th>
           <th>Value</th>
-          {state === 'leased' && <th class="worker">Worker</th>}
+          {state === 'running' && <th class="worker">Worker</th>}
           <th>Last error</th>
-          <th class="number attempts">{state === 'leased' ? 'Attempt' : 'Attempts'}</th>
+          <th class="number attempts">{state === 'running' ? 'Attempt' : 'Attempts'}</th>
           <th class="number when">{TABS[state].time}</th>
         </tr>
       </thead>
@@ -169,7 +169,7 @@ function Row({ job, group: { topic, config }, state, isTicked, onTick }: RowProp
       <td class="value">
         <code>{note === undefined ? <ExactText text={valueText} /> : <Remark>{note}</Remark>}</code>
       </td>
-      {state === 'leased' && (
+      {state === 'running' && (
         <td class="holder" title={holder}>
           {holder ?? <span class="faint">unnamed</span>}
         </td>

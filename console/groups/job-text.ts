@@ -8,17 +8,17 @@ const PREVIEW_CHARS = 400
 
 /** The tab for each record state. `id` names it in the URL fragment, and `time` is the title of its table's last column. */
 export const TABS = {
-  leased: { id: 'running', title: 'Running', time: 'Running for', empty: 'No record is running.' },
-  waiting: { id: 'waiting', title: 'Waiting', time: 'Next attempt', empty: 'No record waits for a retry.' },
+  running: { id: 'running', title: 'Running', time: 'Running for', empty: 'No record is running.' },
+  delayed: { id: 'delayed', title: 'Delayed', time: 'Next attempt', empty: 'No record waits for a retry.' },
   parked: { id: 'parked', title: 'Parked', time: 'Parked', empty: 'No record is parked.' },
 } as const
 
 const EXPLAINING_TABS: Readonly<Partial<Record<GroupState, readonly RecordState[]>>> = {
-  stalled: ['leased'],
-  'long-running': ['leased'],
-  stuck: ['waiting', 'leased'],
-  failing: ['waiting'],
-  retrying: ['waiting'],
+  stalled: ['running'],
+  'long-running': ['running'],
+  stuck: ['delayed', 'running'],
+  failing: ['delayed'],
+  retrying: ['delayed'],
   parked: ['parked'],
 }
 
@@ -36,9 +36,9 @@ export function firstTab(
   shown: RecordState | undefined,
 ): RecordState {
   const { state, level } = group.verdict
-  if (shown !== undefined && group[shown] > 0 && (shown !== 'leased' || level === 'ok')) return shown
-  const order = EXPLAINING_TABS[state] ?? [group.parked >= group.waiting ? 'parked' : 'waiting']
-  return order.find((each) => group[each] > 0) ?? shown ?? 'leased'
+  if (shown !== undefined && group[shown] > 0 && (shown !== 'running' || level === 'ok')) return shown
+  const order = EXPLAINING_TABS[state] ?? [group.parked >= group.delayed ? 'parked' : 'delayed']
+  return order.find((each) => group[each] > 0) ?? shown ?? 'running'
 }
 
 /** Parses a list of unfinished records. JSON values are cut from the response text, because parsing would round long numeric ids. */
@@ -68,9 +68,9 @@ function noteOf({ trimmed, hidden, base64 }: Schemas['UnfinishedRecord'], value:
 /** The table's time column for a record: a relative text such as "in 5 s", and the exact time behind it. */
 export function timeOf({ leasedAt, nextAttemptAt, parkedAt }: Job, state: RecordState, nowMs: number) {
   const at = leasedAt ?? nextAttemptAt ?? parkedAt
-  if (at === undefined) return { at, text: state === 'waiting' ? 'after its key' : UNKNOWN }
+  if (at === undefined) return { at, text: state === 'delayed' ? 'after its key' : UNKNOWN }
   const pastMs = nowMs - Date.parse(at)
   const span = durationText(Math.max(1, Math.round(Math.abs(pastMs) / 1_000)) * 1_000)
-  if (state === 'waiting') return { at, text: pastMs < 0 ? `in ${span}` : 'due now' }
+  if (state === 'delayed') return { at, text: pastMs < 0 ? `in ${span}` : 'due now' }
   return { at, text: state === 'parked' ? `${span} ago` : span }
 }

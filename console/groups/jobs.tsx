@@ -55,7 +55,7 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
         <p class="muted">{TABS[state].empty}</p>
       ) : (
         <div key={state}>
-          {state !== 'leased' && <ErrorTable {...shared} />}
+          {state !== 'running' && <ErrorTable {...shared} />}
           <JobTable {...shared} />
         </div>
       )}
@@ -70,12 +70,12 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
 }
 
 function JobTabs({ group, tab }: { group: LoadedGroup; tab: string }) {
-  const { topic, name, leased, waiting, parked } = group
+  const { topic, name, running, delayed, parked } = group
   const schedules = useScheduleStatus(topic)
   const { total, problem } = (schedules.problem ? undefined : schedules.data) ?? {}
   const tabs = [
-    { ...TABS.leased, count: leased, isTroubled: false },
-    { ...TABS.waiting, count: waiting, isTroubled: false },
+    { ...TABS.running, count: running, isTroubled: false },
+    { ...TABS.delayed, count: delayed, isTroubled: false },
     { id: SCHEDULED, title: 'Scheduled', count: total, isTroubled: problem !== undefined },
     { ...TABS.parked, count: parked, isTroubled: parked > 0 },
   ]

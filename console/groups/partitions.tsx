@@ -54,12 +54,12 @@ export function Partitions({ group, onChange }: ChangeProps) {
             <td class="share wide-only" />
             <th class="number">Next offset</th>
             {mode === 'queue' && <th class="number wide-only">Running</th>}
-            <th class="number">{mode === 'queue' ? 'Waiting' : 'Member'}</th>
+            <th class="number">{mode === 'queue' ? 'Delayed' : 'Member'}</th>
           </tr>
         </thead>
         <tbody>
           {shown.map((each) => {
-            const { partition, lag, nextOffset, stuck, leased, waiting } = each
+            const { partition, lag, nextOffset, stuck, running, delayed } = each
             return (
               <Fragment key={partition}>
                 <tr class={stuck && 'stuck'}>
@@ -75,9 +75,9 @@ export function Partitions({ group, onChange }: ChangeProps) {
                     <Meter share={(lag ?? 0) / Math.max(100, lagMax)} look={stuck ? 'trouble' : ''} />
                   </td>
                   <td class="number mono">{countText(nextOffset)}</td>
-                  {mode === 'queue' && <td class="number wide-only">{countText(leased)}</td>}
+                  {mode === 'queue' && <td class="number wide-only">{countText(running)}</td>}
                   <td class="number holder">
-                    {mode === 'queue' ? countText(waiting) : <Holder partition={each} />}
+                    {mode === 'queue' ? countText(delayed) : <Holder partition={each} />}
                   </td>
                 </tr>
                 {stuck && (
@@ -128,10 +128,10 @@ function Failure({
   )
 }
 
-function Holder({ partition: { owner, releaseInMs, leased } }: { partition: Partition }) {
+function Holder({ partition: { owner, releaseInMs, running } }: { partition: Partition }) {
   if (releaseInMs !== undefined) return <span class="muted">moves within {durationText(releaseInMs)}</span>
   return owner === undefined ? (
-    <span class="faint">{leased > 0 ? 'an HTTP worker' : 'none'}</span>
+    <span class="faint">{running > 0 ? 'an HTTP worker' : 'none'}</span>
   ) : (
     <span class="owner" title={owner}>
       {owner}
@@ -153,7 +153,7 @@ export function Members({ group, onChange }: ChangeProps) {
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ member, partitions, leased, heardMs }) => (
+          {shown.map(({ member, partitions, running, heardMs }) => (
             <tr key={member}>
               <th scope="row">
                 <b>{member}</b>
@@ -163,7 +163,7 @@ export function Members({ group, onChange }: ChangeProps) {
                 )}
               </th>
               <td>{partitions.join(', ') || <span class="faint">standby</span>}</td>
-              <td class="number wide-only">{countText(leased)}</td>
+              <td class="number wide-only">{countText(running)}</td>
               <td class="action">
                 <Button
                   look="small"

@@ -18,15 +18,15 @@ export function seekText(
   { mode, partitions = [] }: Group,
 ): string {
   const total = (sign: number) => moves.reduce((sum, { records }) => sum + Math.max(0, sign * records), 0)
-  let waiting = 0
+  let delayed = 0
   for (const move of moves) {
     const status = partitions.find(({ partition }) => partition === move.partition)
-    if (mode === 'queue' && move.records > 0 && status !== undefined) waiting += alsoSkipped(move, status)
+    if (mode === 'queue' && move.records > 0 && status !== undefined) delayed += alsoSkipped(move, status)
   }
   const effects = [
     ...(total(1) > 0 ? [`skips ${plural(total(1), 'record')}`] : []),
-    ...(waiting > 0
-      ? [`gives up ${plural(waiting, 'record that waits', 'records that wait')} for a retry`]
+    ...(delayed > 0
+      ? [`gives up ${plural(delayed, 'record that waits', 'records that wait')} for a retry`]
       : []),
     ...(total(-1) > 0 ? [`delivers ${plural(total(-1), 'record')} again`] : []),
   ]

@@ -17,8 +17,7 @@ const REFRESH_MS = 3_000
 export function TopicWebhooks({ topic: { name: topic } }: { topic: { name: string } }) {
   const { query, pager } = usePages(
     `${topic} webhooks`,
-    (page, signal) =>
-      body(api.GET('/v1/topics/{topic}/webhooks', { params: { path: { topic }, query: page }, signal })),
+    (page, signal) => body(api.GET('/v1/webhooks', { params: { query: { topic, ...page } }, signal })),
     REFRESH_MS,
   )
   const [isCreating, setCreating] = useState(false)

@@ -55,8 +55,8 @@ export function LoginScreen(props: LoginProps) {
   const lead = hasLoginEnded.value
     ? 'Your login has expired or was revoked. Log in again to continue where you were.'
     : hasProviders
-      ? 'The console can do whatever your account or your key allows.'
-      : 'This cluster asks for a key. The console can do whatever your key allows.'
+      ? 'The console can do whatever your account or your API key allows.'
+      : 'This cluster asks for an API key. The console can do whatever your key allows.'
   return (
     <div class="login">
       <PageHead title="Log in" lead={lead} />
@@ -64,7 +64,7 @@ export function LoginScreen(props: LoginProps) {
       {!hasProviders && (
         <section class="stack">
           <p class="muted">
-            An administrator can create a key that may look at everything and change nothing:
+            An administrator can create an API key that may look at everything and change nothing:
           </p>
           <CodeLine code="synod api-key create viewer --grant observe --grant 'read:*'" />
         </section>
@@ -95,7 +95,7 @@ export function LoginForm({ problem, wanted, onDone }: LoginProps) {
       {SERVED.providers.map((provider) => (
         <ProviderButton provider={provider} wanted={wanted} />
       ))}
-      <Field label="Key" hint="or a token, or a JWT">
+      <Field label="API key" hint="or a token, or a JWT">
         <input
           class="input mono"
           type="password"
@@ -103,14 +103,14 @@ export function LoginForm({ problem, wanted, onDone }: LoginProps) {
           autofocus={!hasProviders}
           required
           pattern="\s*[!-~]+\s*"
-          title="A key is one word."
+          title="An API key is one word."
           value={key}
           onInput={(event) => setKey(event.currentTarget.value)}
         />
       </Field>
       {action.problem !== undefined && <Refusal problem={action.problem} />}
       <Button type="submit" look={hasProviders ? '' : 'primary'}>
-        {hasProviders ? 'Log in with the key' : 'Log in'}
+        {hasProviders ? 'Log in with the API key' : 'Log in'}
       </Button>
     </form>
   )

@@ -22,7 +22,7 @@ export function ProblemNote({
       <b>{isRefusal ? 'You do not have access to this' : title}</b>
       <p>
         {isRefusal
-          ? `Log in with a key that has the grant ${scope.replaceAll(' ', ' and ')}.`
+          ? `Log in with an API key that has the grant ${scope.replaceAll(' ', ' and ')}.`
           : `${detail} ${hint}`}
       </p>
       {isChange && (

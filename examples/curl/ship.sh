@@ -6,7 +6,7 @@ file=${1:?Name a file, as in: ship.sh /var/log/app.log}
 urls=${SYNOD_URL:-http://localhost:8080}
 topic=${urls%%,*}/v1/topics/${2:-logs}
 send() { curl -sS --fail-with-body --retry 9 ${SYNOD_API_KEY:+--oauth2-bearer "$SYNOD_API_KEY"} "$@"; }
-# A key that may only produce cannot create the topic, which then must exist.
+# An API key that may only produce cannot create the topic, which then must exist.
 send -X PUT "$topic" >/dev/null 2>&1 || true
 parts=$(mktemp -d)
 trap 'rm -r "$parts"' EXIT

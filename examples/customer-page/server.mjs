@@ -1,4 +1,4 @@
-// The backend of a shop. Its key has read:orders and produce:orders, and never leaves this process.
+// The backend of a shop. Its API key has read:orders and produce:orders, and never leaves this process.
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 

@@ -13,7 +13,7 @@ clusterSecretFile: /etc/synod/secret
 #    machine, and run 'chown -R synod /etc/synod/tls' there. Clients need ca.pem.
 # 4. Remove the '#' from the lines below, and put in your addresses.
 #
-# The cluster then rejects all clients until you create its first key:
+# The cluster then rejects all clients until you create its first API key:
 # synod api-key create ops --grant admin --config /etc/synod/broker.yaml
 
 #seeds: ['1=10.0.0.1:9080', '2=10.0.0.2:9080', '3=10.0.0.3:9080']

@@ -8,7 +8,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Prometheus cannot scrape {{ $labels.instance }}.'
-          runbook: 'Start the broker. If it runs, check the network and the key of the scrape job.'
+          runbook: 'Start the broker. If it runs, check the network and the API key of the scrape job.'
       - alert: SynodNoMetrics
         expr: absent(synod_ready)
         for: 5m

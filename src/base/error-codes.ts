@@ -192,7 +192,7 @@ export const ERRORS = {
   }),
   'etag-mismatch': permanent({
     title: 'The resource has changed',
-    cause: 'The ETag in `If-Match` is not the current ETag of the topic, group, key or issuer.',
+    cause: 'The ETag in `If-Match` is not the current ETag of the topic, group, API key or issuer.',
     hint: 'GET the resource again, and send its new ETag as If-Match, including the quotes.',
   }),
   'offset-out-of-range': permanent({
@@ -327,7 +327,7 @@ export const ERRORS = {
     title: 'The consumer group does not exist',
     cause:
       'The group was never created, or it was deleted. If `autoCreateGroups` is off, a group must be created before its first use.',
-    hint: 'List the groups with GET /v1/topics/{topic}/groups, or create this one with PUT.',
+    hint: 'List the groups with GET /v1/groups?topic={topic}, or create this one with PUT.',
   }),
   'group-config-differs': permanent({
     title: 'The consumer group exists with different settings',

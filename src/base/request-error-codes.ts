@@ -74,7 +74,7 @@ export const REQUEST_ERRORS = {
     title: 'The credentials are missing or not valid',
     cause:
       'The request has no credentials, or they are mistyped, revoked or from another cluster. A cluster asks for ' +
-      'credentials once it has a key, or if other machines can reach it.',
+      'credentials once it has an API key, or if other machines can reach it.',
     hint: 'Send an API key or a token as `Authorization: Bearer …`. The synod command reads it from SYNOD_API_KEY.',
   }),
   'token-expired': permanent({

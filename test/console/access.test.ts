@@ -40,15 +40,15 @@ test('the summary counts expired and expiring keys, and mentions public topics',
   const keys = [keyOf('a', [], 5), keyOf('b', [], 20), keyOf('c', []), keyOf('anonymous', ['read:news'])]
   assert.equal(
     keysText(keys, 10),
-    'The cluster has 3 keys. 1 has expired. 1 expires within a week. Some topics are open to callers without credentials.',
+    'The cluster has 3 API keys. 1 has expired. 1 expires within a week. Some topics are open to callers without credentials.',
   )
 })
 
-test('a change warns before it takes the last working administrator or the last key', () => {
+test('a change warns before it takes the last working administrator or the last API key', () => {
   const [ops, expired, app] = [keyOf('ops', ['admin']), keyOf('old', ['admin'], 5), keyOf('app', ['read:a'])]
-  assert.match(lockoutText(ops, [ops, expired], 10)!, /last key that may do everything/)
-  assert.match(lockoutText(ops, [ops], 10, ['observe'])!, /last key that may do everything/)
-  assert.match(lockoutText(ops, [ops], 10)!, /^This is the last key\./)
+  assert.match(lockoutText(ops, [ops, expired], 10)!, /last API key that may do everything/)
+  assert.match(lockoutText(ops, [ops], 10, ['observe'])!, /last API key that may do everything/)
+  assert.match(lockoutText(ops, [ops], 10)!, /^This is the last API key\./)
   assert.equal(lockoutText(ops, [ops, expired], 1), undefined)
   assert.equal(lockoutText(app, [ops, app], 10), undefined)
 })

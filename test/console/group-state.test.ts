@@ -16,17 +16,17 @@ test('the sentence of a list is about all its pages, and does not call an incomp
 })
 
 test('the first tab explains the verdict, and stays while it has records', () => {
-  const group = (state: GroupState, waiting = 2) =>
-    ({ leased: 1, waiting, parked: 1, verdict: { state, level: 'warning', message: '' } }) as const
+  const group = (state: GroupState, delayed = 2) =>
+    ({ running: 1, delayed, parked: 1, verdict: { state, level: 'warning', message: '' } }) as const
   const states = ['retrying', 'parked', 'long-running'] as const
   assert.deepEqual(
     states.map((state) => firstTab(group(state), undefined)),
-    ['waiting', 'parked', 'leased'],
+    ['delayed', 'parked', 'running'],
   )
-  assert.equal(firstTab(group('failing', 1), undefined), 'waiting')
-  assert.equal(firstTab(group('parked', 1), 'waiting'), 'waiting')
-  assert.equal(firstTab(group('retrying'), 'leased'), 'waiting')
-  assert.equal(firstTab(group('stuck', 0), 'waiting'), 'leased')
+  assert.equal(firstTab(group('failing', 1), undefined), 'delayed')
+  assert.equal(firstTab(group('parked', 1), 'delayed'), 'delayed')
+  assert.equal(firstTab(group('retrying'), 'running'), 'delayed')
+  assert.equal(firstTab(group('stuck', 0), 'delayed'), 'running')
 })
 
 test('a job shows its value exactly, and says why there is none', () => {
@@ -62,11 +62,11 @@ test('skipped and repeated records of a seek do not cancel out', () => {
     'The group skips 6 records and delivers 5 records again.',
   )
   assert.equal(seekText(moves(0), { mode: 'ordered' }), 'The group stays where it is.')
-  const partitions = [3, 4].map((waiting, partition) => ({
+  const partitions = [3, 4].map((delayed, partition) => ({
     partition,
-    waiting,
+    delayed,
     nextOffset: 0,
-    leased: 0,
+    running: 0,
     parked: 0,
   }))
   assert.equal(

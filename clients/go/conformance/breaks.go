@@ -47,7 +47,7 @@ func resume(ctx context.Context, client *synod.Client) {
 	linearizable := generated.GetOffsetsParamsConsistency("linearizable")
 	params := &generated.GetOffsetsParams{Consistency: &linearizable}
 	end := must(client.API().GetOffsetsWithResponse(ctx, resumedTopic, 0, params)).JSON200
-	same(end.Latest, int64(resumedCount))
+	same(end.HighWatermark, int64(resumedCount))
 }
 
 func readAll(ctx context.Context, client *synod.Client) ([]synod.Record, error) {

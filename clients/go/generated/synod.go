@@ -427,25 +427,25 @@ func (e GroupMode) Valid() bool {
 
 // Defines values for GroupStatusBlockedBy.
 const (
+	GroupStatusBlockedByDelayed GroupStatusBlockedBy = "delayed"
 	GroupStatusBlockedByKey     GroupStatusBlockedBy = "key"
-	GroupStatusBlockedByLeased  GroupStatusBlockedBy = "leased"
 	GroupStatusBlockedByParked  GroupStatusBlockedBy = "parked"
+	GroupStatusBlockedByRunning GroupStatusBlockedBy = "running"
 	GroupStatusBlockedByShard   GroupStatusBlockedBy = "shard"
-	GroupStatusBlockedByWaiting GroupStatusBlockedBy = "waiting"
 )
 
 // Valid indicates whether the value is a known member of the GroupStatusBlockedBy enum.
 func (e GroupStatusBlockedBy) Valid() bool {
 	switch e {
-	case GroupStatusBlockedByKey:
+	case GroupStatusBlockedByDelayed:
 		return true
-	case GroupStatusBlockedByLeased:
+	case GroupStatusBlockedByKey:
 		return true
 	case GroupStatusBlockedByParked:
 		return true
-	case GroupStatusBlockedByShard:
+	case GroupStatusBlockedByRunning:
 		return true
-	case GroupStatusBlockedByWaiting:
+	case GroupStatusBlockedByShard:
 		return true
 	default:
 		return false
@@ -454,25 +454,25 @@ func (e GroupStatusBlockedBy) Valid() bool {
 
 // Defines values for GroupSummaryBlockedBy.
 const (
+	GroupSummaryBlockedByDelayed GroupSummaryBlockedBy = "delayed"
 	GroupSummaryBlockedByKey     GroupSummaryBlockedBy = "key"
-	GroupSummaryBlockedByLeased  GroupSummaryBlockedBy = "leased"
 	GroupSummaryBlockedByParked  GroupSummaryBlockedBy = "parked"
+	GroupSummaryBlockedByRunning GroupSummaryBlockedBy = "running"
 	GroupSummaryBlockedByShard   GroupSummaryBlockedBy = "shard"
-	GroupSummaryBlockedByWaiting GroupSummaryBlockedBy = "waiting"
 )
 
 // Valid indicates whether the value is a known member of the GroupSummaryBlockedBy enum.
 func (e GroupSummaryBlockedBy) Valid() bool {
 	switch e {
-	case GroupSummaryBlockedByKey:
+	case GroupSummaryBlockedByDelayed:
 		return true
-	case GroupSummaryBlockedByLeased:
+	case GroupSummaryBlockedByKey:
 		return true
 	case GroupSummaryBlockedByParked:
 		return true
-	case GroupSummaryBlockedByShard:
+	case GroupSummaryBlockedByRunning:
 		return true
-	case GroupSummaryBlockedByWaiting:
+	case GroupSummaryBlockedByShard:
 		return true
 	default:
 		return false
@@ -757,19 +757,19 @@ func (e RecordActionAction) Valid() bool {
 
 // Defines values for RecordActionState.
 const (
-	RecordActionStateLeased  RecordActionState = "leased"
+	RecordActionStateDelayed RecordActionState = "delayed"
 	RecordActionStateParked  RecordActionState = "parked"
-	RecordActionStateWaiting RecordActionState = "waiting"
+	RecordActionStateRunning RecordActionState = "running"
 )
 
 // Valid indicates whether the value is a known member of the RecordActionState enum.
 func (e RecordActionState) Valid() bool {
 	switch e {
-	case RecordActionStateLeased:
+	case RecordActionStateDelayed:
 		return true
 	case RecordActionStateParked:
 		return true
-	case RecordActionStateWaiting:
+	case RecordActionStateRunning:
 		return true
 	default:
 		return false
@@ -1277,39 +1277,21 @@ func (e RedirectQuery) Valid() bool {
 	}
 }
 
-// Defines values for SortQuery.
-const (
-	SortQueryName  SortQuery = "name"
-	SortQueryState SortQuery = "state"
-)
-
-// Valid indicates whether the value is a known member of the SortQuery enum.
-func (e SortQuery) Valid() bool {
-	switch e {
-	case SortQueryName:
-		return true
-	case SortQueryState:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for StateQuery.
 const (
-	StateQueryLeased  StateQuery = "leased"
+	StateQueryDelayed StateQuery = "delayed"
 	StateQueryParked  StateQuery = "parked"
-	StateQueryWaiting StateQuery = "waiting"
+	StateQueryRunning StateQuery = "running"
 )
 
 // Valid indicates whether the value is a known member of the StateQuery enum.
 func (e StateQuery) Valid() bool {
 	switch e {
-	case StateQueryLeased:
+	case StateQueryDelayed:
 		return true
 	case StateQueryParked:
 		return true
-	case StateQueryWaiting:
+	case StateQueryRunning:
 		return true
 	default:
 		return false
@@ -1505,39 +1487,21 @@ func (e FollowEventsParamsRedirect) Valid() bool {
 	}
 }
 
-// Defines values for ListTopicGroupsParamsSort.
-const (
-	ListTopicGroupsParamsSortName  ListTopicGroupsParamsSort = "name"
-	ListTopicGroupsParamsSortState ListTopicGroupsParamsSort = "state"
-)
-
-// Valid indicates whether the value is a known member of the ListTopicGroupsParamsSort enum.
-func (e ListTopicGroupsParamsSort) Valid() bool {
-	switch e {
-	case ListTopicGroupsParamsSortName:
-		return true
-	case ListTopicGroupsParamsSortState:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for ListGroupErrorsParamsState.
 const (
-	ListGroupErrorsParamsStateLeased  ListGroupErrorsParamsState = "leased"
+	ListGroupErrorsParamsStateDelayed ListGroupErrorsParamsState = "delayed"
 	ListGroupErrorsParamsStateParked  ListGroupErrorsParamsState = "parked"
-	ListGroupErrorsParamsStateWaiting ListGroupErrorsParamsState = "waiting"
+	ListGroupErrorsParamsStateRunning ListGroupErrorsParamsState = "running"
 )
 
 // Valid indicates whether the value is a known member of the ListGroupErrorsParamsState enum.
 func (e ListGroupErrorsParamsState) Valid() bool {
 	switch e {
-	case ListGroupErrorsParamsStateLeased:
+	case ListGroupErrorsParamsStateDelayed:
 		return true
 	case ListGroupErrorsParamsStateParked:
 		return true
-	case ListGroupErrorsParamsStateWaiting:
+	case ListGroupErrorsParamsStateRunning:
 		return true
 	default:
 		return false
@@ -1582,19 +1546,19 @@ func (e FetchNextParamsMode) Valid() bool {
 
 // Defines values for ListGroupRecordsParamsState.
 const (
-	ListGroupRecordsParamsStateLeased  ListGroupRecordsParamsState = "leased"
+	ListGroupRecordsParamsStateDelayed ListGroupRecordsParamsState = "delayed"
 	ListGroupRecordsParamsStateParked  ListGroupRecordsParamsState = "parked"
-	ListGroupRecordsParamsStateWaiting ListGroupRecordsParamsState = "waiting"
+	ListGroupRecordsParamsStateRunning ListGroupRecordsParamsState = "running"
 )
 
 // Valid indicates whether the value is a known member of the ListGroupRecordsParamsState enum.
 func (e ListGroupRecordsParamsState) Valid() bool {
 	switch e {
-	case ListGroupRecordsParamsStateLeased:
+	case ListGroupRecordsParamsStateDelayed:
 		return true
 	case ListGroupRecordsParamsStateParked:
 		return true
-	case ListGroupRecordsParamsStateWaiting:
+	case ListGroupRecordsParamsStateRunning:
 		return true
 	default:
 		return false
@@ -2155,13 +2119,13 @@ func (e PutValueParamsIfNoneMatch) Valid() bool {
 
 // ApiKey defines model for ApiKey.
 type ApiKey struct {
-	// CreatedAt When the key was created.
+	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// ExpiresAt When the key expires.
+	// ExpiresAt When the API key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// Grants What the key allows.
+	// Grants What the API key allows.
 	Grants []string `json:"grants"`
 
 	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
@@ -2176,7 +2140,7 @@ type ApiKey struct {
 
 // ApiKeyChange defines model for ApiKeyChange.
 type ApiKeyChange struct {
-	// ExpiresAt When the key expires. `null` means never.
+	// ExpiresAt When the API key expires. `null` means never.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
 	// Grants Replaces all grants.
@@ -2191,19 +2155,19 @@ type ApiKeyChange struct {
 
 // ApiKeyDetails defines model for ApiKeyDetails.
 type ApiKeyDetails struct {
-	// CreatedAt When the key was created.
+	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// ExpiresAt When the key expires.
+	// ExpiresAt When the API key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// Grants What the key allows.
+	// Grants What the API key allows.
 	Grants []string `json:"grants"`
 
 	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
 	Id string `json:"id"`
 
-	// LastUsedAt When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
+	// LastUsedAt When the API key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
 	LastUsedAt *time.Time `json:"lastUsedAt,omitempty"`
 
 	// Limits An omitted limit means unlimited.
@@ -2223,10 +2187,10 @@ type ApiKeyList struct {
 
 // ApiKeySpec defines model for ApiKeySpec.
 type ApiKeySpec struct {
-	// ExpiresAt When the key expires. Default: never.
+	// ExpiresAt When the API key expires. Default: never.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// Grants What the key allows.
+	// Grants What the API key allows.
 	Grants []string `json:"grants"`
 
 	// Limits An omitted limit means unlimited.
@@ -2339,13 +2303,13 @@ type Caller struct {
 	// Grants What the caller may do.
 	Grants []string `json:"grants"`
 
-	// IsOpen The cluster has no keys and asks for none.
+	// IsOpen The cluster has no API keys and asks for none.
 	IsOpen bool `json:"isOpen"`
 
 	// Limits An omitted limit means unlimited.
 	Limits Limits `json:"limits"`
 
-	// Name The name of the key, followed by the subject of a token.
+	// Name The name of the API key, followed by the subject of a token.
 	Name string `json:"name"`
 
 	// Principal Identifies the caller in the audit log.
@@ -2363,16 +2327,16 @@ type ChangedApiKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
-	// CreatedAt When the key was created.
+	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
 	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
-	// ExpiresAt When the key expires.
+	// ExpiresAt When the API key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// Grants What the key allows.
+	// Grants What the API key allows.
 	Grants []string `json:"grants"`
 
 	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
@@ -2483,16 +2447,16 @@ type CreatedApiKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
-	// CreatedAt When the key was created.
+	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
 	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
-	// ExpiresAt When the key expires.
+	// ExpiresAt When the API key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
-	// Grants What the key allows.
+	// Grants What the API key allows.
 	Grants []string `json:"grants"`
 
 	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
@@ -2565,7 +2529,7 @@ type GroupConfig struct {
 	// MaxConcurrency The most records of a queue that all workers together hold at a time. null: no limit.
 	MaxConcurrency *int64 `json:"maxConcurrency"`
 
-	// MaxOpen The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+	// MaxOpen The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
 	MaxOpen int64 `json:"maxOpen"`
 
 	// MaxRetryMs The delay at which `retryMs` stops doubling.
@@ -2601,7 +2565,7 @@ type GroupConfigChange struct {
 	// MaxConcurrency The most records of a queue that all workers together hold at a time. null: no limit.
 	MaxConcurrency *int64 `json:"maxConcurrency,omitempty"`
 
-	// MaxOpen The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+	// MaxOpen The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
 	MaxOpen *int64 `json:"maxOpen,omitempty"`
 
 	// MaxRetryMs The delay at which `retryMs` stops doubling.
@@ -2688,14 +2652,14 @@ type GroupMember struct {
 	// HeardMs The time since the member’s lease was last renewed.
 	HeardMs int64 `json:"heardMs"`
 
-	// Leased Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
-	Leased int64 `json:"leased"`
-
 	// Member The name of a member, or the member id of a Kafka consumer.
 	Member string `json:"member"`
 
 	// Partitions Empty for a standby member.
 	Partitions []int64 `json:"partitions"`
+
+	// Running Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
+	Running int64 `json:"running"`
 }
 
 // GroupMode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
@@ -2703,14 +2667,14 @@ type GroupMode string
 
 // GroupPartition defines model for GroupPartition.
 type GroupPartition struct {
+	// Delayed Records that wait for a retry, or for an earlier record with the same key.
+	Delayed int64 `json:"delayed"`
+
 	// HighWatermark The end of the partition. Omitted, like `lag`, if no replica responded.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
 	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag *int64 `json:"lag,omitempty"`
-
-	// Leased Records that queue workers or HTTP workers hold. Members report theirs in `members`.
-	Leased int64 `json:"leased"`
 
 	// NextOffset The offset at which the group continues.
 	NextOffset int64 `json:"nextOffset"`
@@ -2730,11 +2694,11 @@ type GroupPartition struct {
 	// ReleaseInMs The time that the owner has left to hand the partition over.
 	ReleaseInMs *int64 `json:"releaseInMs,omitempty"`
 
+	// Running Records that queue workers or HTTP workers hold. Members report theirs in `members`.
+	Running int64 `json:"running"`
+
 	// Stuck The record at `nextOffset` keeps failing and holds up an ordered partition.
 	Stuck *StuckRecord `json:"stuck,omitempty"`
-
-	// Waiting Records that wait for a retry, or for an earlier record with the same key.
-	Waiting int64 `json:"waiting"`
 }
 
 // GroupPosition defines model for GroupPosition.
@@ -2814,6 +2778,9 @@ type GroupStatus struct {
 	// Coordinator The broker that currently manages the group.
 	Coordinator string `json:"coordinator"`
 
+	// Delayed Records that wait for a retry, or for an earlier record with the same key.
+	Delayed int64 `json:"delayed"`
+
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
 
@@ -2826,13 +2793,10 @@ type GroupStatus struct {
 	// LagMs The age of the oldest record that counts as lag, or 0.
 	LagMs int64 `json:"lagMs"`
 
-	// Leased Records that are running. Of a member, only the first in each partition counts.
-	Leased int64 `json:"leased"`
-
 	// LongestRunning Omitted for members, which report only positions.
 	LongestRunning *RunningRecord `json:"longestRunning,omitempty"`
 
-	// Lost Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
+	// Lost Records that were trimmed before they were acknowledged, and delayed or parked ones that were erased or expired.
 	Lost    int64         `json:"lost"`
 	Members []GroupMember `json:"members"`
 
@@ -2842,7 +2806,7 @@ type GroupStatus struct {
 	// Name The name of a consumer group, with at most 255 bytes.
 	Name string `json:"name"`
 
-	// Open Records that count towards `maxOpen`: leased, waiting or parked.
+	// Open Records that count towards `maxOpen`: running, delayed or parked.
 	Open int64 `json:"open"`
 
 	// Parked Records that have used up their attempts, or that were parked on purpose.
@@ -2854,6 +2818,9 @@ type GroupStatus struct {
 
 	// Rates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
 	Rates *GroupRates `json:"rates,omitempty"`
+
+	// Running Records that are running. Of a member, only the first in each partition counts.
+	Running int64 `json:"running"`
 
 	// Selection Selects records. Without keys and prefixes, only the filter decides.
 	Selection *Selection `json:"selection,omitempty"`
@@ -2870,9 +2837,6 @@ type GroupStatus struct {
 	// UsedAt When the group was last used.
 	UsedAt  time.Time    `json:"usedAt"`
 	Verdict GroupVerdict `json:"verdict"`
-
-	// Waiting Records that wait for a retry, or for an earlier record with the same key.
-	Waiting int64 `json:"waiting"`
 }
 
 // GroupStatusBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
@@ -2883,6 +2847,9 @@ type GroupSummary struct {
 	// BlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
 	BlockedBy *GroupSummaryBlockedBy `json:"blockedBy,omitempty"`
 
+	// Delayed Records that wait for a retry, or for an earlier record with the same key.
+	Delayed int64 `json:"delayed"`
+
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
 
@@ -2892,14 +2859,11 @@ type GroupSummary struct {
 	// LagMs The age of the oldest record that counts as lag, or 0.
 	LagMs int64 `json:"lagMs"`
 
-	// Leased Records that are running. Of a member, only the first in each partition counts.
-	Leased int64 `json:"leased"`
-
 	// LongestRunning Omitted for members, which report only positions.
 	LongestRunning *RunningRecord `json:"longestRunning,omitempty"`
 
-	// Members The members of an ordered group. HTTP workers and queue workers are not members.
-	Members int64 `json:"members"`
+	// MemberCount The members of an ordered group. HTTP workers and queue workers are not members.
+	MemberCount int64 `json:"memberCount"`
 
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode GroupMode `json:"mode"`
@@ -2916,6 +2880,9 @@ type GroupSummary struct {
 	// Rates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
 	Rates *GroupRates `json:"rates,omitempty"`
 
+	// Running Records that are running. Of a member, only the first in each partition counts.
+	Running int64 `json:"running"`
+
 	// StuckPartitions Ordered partitions that wait for a failing record.
 	StuckPartitions int64 `json:"stuckPartitions"`
 
@@ -2928,9 +2895,6 @@ type GroupSummary struct {
 	// UsedAt When the group was last used.
 	UsedAt  time.Time    `json:"usedAt"`
 	Verdict GroupVerdict `json:"verdict"`
-
-	// Waiting Records that wait for a retry, or for an earlier record with the same key.
-	Waiting int64 `json:"waiting"`
 }
 
 // GroupSummaryBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
@@ -3256,11 +3220,11 @@ type LinesReceipt struct {
 
 // Offsets defines model for Offsets.
 type Offsets struct {
-	// Earliest The first retained offset.
-	Earliest int64 `json:"earliest"`
+	// HighWatermark The offset that the next record gets.
+	HighWatermark int64 `json:"highWatermark"`
 
-	// Latest The offset that the next record gets.
-	Latest int64 `json:"latest"`
+	// LogStart The first retained offset.
+	LogStart int64 `json:"logStart"`
 
 	// Offset The offset that `at` resolves to. Omitted without `at`.
 	Offset *int64 `json:"offset,omitempty"`
@@ -3551,7 +3515,7 @@ type Receipt struct {
 
 // RecordAction defines model for RecordAction.
 type RecordAction struct {
-	// Action `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+	// Action `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
 	Action RecordActionAction `json:"action"`
 
 	// Error Only records whose last failure had this reason, or one that differs only in ids and numbers.
@@ -3560,14 +3524,14 @@ type RecordAction struct {
 	// Records The records to change.
 	Records *[]string `json:"records,omitempty"`
 
-	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	// State `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
 	State *RecordActionState `json:"state,omitempty"`
 }
 
-// RecordActionAction `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+// RecordActionAction `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
 type RecordActionAction string
 
-// RecordActionState `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+// RecordActionState `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
 type RecordActionState string
 
 // RecordInput Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
@@ -3807,6 +3771,15 @@ type ScheduleCancellation struct {
 // ScheduleCancellationOutcome `too-late`: the record has been appended.
 type ScheduleCancellationOutcome string
 
+// ScheduleChange One of `delay` and `at`.
+type ScheduleChange struct {
+	// At Append the record at this time, within 10 years. A time in the past means now.
+	At *time.Time `json:"at,omitempty"`
+
+	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+	Delay *string `json:"delay,omitempty"`
+}
+
 // ScheduleInput A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn.
 type ScheduleInput struct {
 	// At Append the record at this time, within 10 years. A time in the past means now.
@@ -3839,7 +3812,7 @@ type ScheduleInput struct {
 	// KeyBase64 Instead of `key`: any bytes, in base64.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// Owner With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.
+	// Owner With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that API key owns the schedule. Otherwise the caller does.
 	Owner *string `json:"owner,omitempty"`
 
 	// Partition The partition number, starting at 0.
@@ -3870,15 +3843,6 @@ type ScheduleList struct {
 
 	// Total The number of schedules that the topic has.
 	Total int64 `json:"total"`
-}
-
-// ScheduleMove One of `delay` and `at`.
-type ScheduleMove struct {
-	// At Append the record at this time, within 10 years. A time in the past means now.
-	At *time.Time `json:"at,omitempty"`
-
-	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
-	Delay *string `json:"delay,omitempty"`
 }
 
 // ScheduleReceipt defines model for ScheduleReceipt.
@@ -4117,7 +4081,7 @@ type TokenSpec struct {
 	// ExpiresInMs The lifetime. Default: one hour.
 	ExpiresInMs *int64 `json:"expiresInMs,omitempty"`
 
-	// Grants A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
+	// Grants A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
 	Grants *[]string `json:"grants,omitempty"`
 
 	// Subject Names the token’s user in the audit log: up to 128 ASCII characters without spaces.
@@ -4560,17 +4524,17 @@ type UnfinishedRecord struct {
 	// Hidden The caller may not read the topic, so the timestamp and content are omitted.
 	Hidden *bool `json:"hidden,omitempty"`
 
-	// Holder Leased: the name of the worker, if it gave one.
+	// Holder Running: the name of the worker, if it gave one.
 	Holder *string `json:"holder,omitempty"`
 	Key    *string `json:"key,omitempty"`
 
 	// KeyBase64 Replaces `key` if the key is not UTF-8.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// LeasedAt Leased: since when. Omitted for members, which report only positions.
+	// LeasedAt Running: since when. Omitted for members, which report only positions.
 	LeasedAt *time.Time `json:"leasedAt,omitempty"`
 
-	// NextAttemptAt Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+	// NextAttemptAt Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.
 	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
 
 	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
@@ -4728,7 +4692,7 @@ type WebhookTest struct {
 
 // WorkTransfer defines model for WorkTransfer.
 type WorkTransfer struct {
-	// ApiKeyId The id of the key that becomes the owner.
+	// ApiKeyId The id of the API key that becomes the owner.
 	ApiKeyId string `json:"apiKeyId"`
 }
 
@@ -4813,7 +4777,7 @@ type OperationPath = string
 // OrderQuery `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
 type OrderQuery string
 
-// OwnerPath `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.
+// OwnerPath `api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.
 type OwnerPath = string
 
 // PageTokenQuery The `nextPageToken` of the previous page.
@@ -4864,10 +4828,7 @@ type ReleasedQuery = string
 // SchedulePath The name of a schedule.
 type SchedulePath = string
 
-// SortQuery `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
-type SortQuery string
-
-// StateQuery `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+// StateQuery `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
 type StateQuery string
 
 // TicketQuery From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
@@ -4897,8 +4858,8 @@ type RevokeApiKeyParams struct {
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
-// AlterApiKeyParams defines parameters for AlterApiKey.
-type AlterApiKeyParams struct {
+// UpdateApiKeyParams defines parameters for UpdateApiKey.
+type UpdateApiKeyParams struct {
 	// IfMatch Apply the request only if the key still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
 }
@@ -4922,6 +4883,9 @@ type ListGroupsParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Topic List only the groups of this topic.
+	Topic *string `form:"topic,omitempty" json:"topic,omitempty"`
 
 	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
 	Sort *ListGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
@@ -4996,8 +4960,8 @@ type GetTopicParams struct {
 // GetTopicParamsConsistency defines parameters for GetTopic.
 type GetTopicParamsConsistency string
 
-// AlterTopicParams defines parameters for AlterTopic.
-type AlterTopicParams struct {
+// UpdateTopicParams defines parameters for UpdateTopic.
+type UpdateTopicParams struct {
 	// IfMatch Apply the request only if the topic still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
 }
@@ -5080,39 +5044,21 @@ type FollowEventsParamsConsistency string
 // FollowEventsParamsRedirect defines parameters for FollowEvents.
 type FollowEventsParamsRedirect string
 
-// ListTopicGroupsParams defines parameters for ListTopicGroups.
-type ListTopicGroupsParams struct {
-	// Prefix List only names with this prefix.
-	Prefix *PrefixQuery `form:"prefix,omitempty" json:"prefix,omitempty"`
-
-	// Limit The maximum number of items.
-	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-
-	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
-	Sort *ListTopicGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
-}
-
-// ListTopicGroupsParamsSort defines parameters for ListTopicGroups.
-type ListTopicGroupsParamsSort string
-
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
 	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
 }
 
-// AlterGroupParams defines parameters for AlterGroup.
-type AlterGroupParams struct {
+// UpdateGroupParams defines parameters for UpdateGroup.
+type UpdateGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
 	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
 }
 
 // ListGroupErrorsParams defines parameters for ListGroupErrors.
 type ListGroupErrorsParams struct {
-	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	// State `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
 	State ListGroupErrorsParamsState `form:"state" json:"state"`
 }
 
@@ -5217,7 +5163,7 @@ type ListGroupRecordsParams struct {
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
-	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	// State `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
 	State ListGroupRecordsParamsState `form:"state" json:"state"`
 
 	// Error Only records whose last failure had this reason, or one that differs only in ids and numbers.
@@ -5692,15 +5638,6 @@ type PutValueParamsRedirect string
 // PutValueParamsIfNoneMatch defines parameters for PutValue.
 type PutValueParamsIfNoneMatch string
 
-// ListTopicWebhooksParams defines parameters for ListTopicWebhooks.
-type ListTopicWebhooksParams struct {
-	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-}
-
 // ListTransactionsParams defines parameters for ListTransactions.
 type ListTransactionsParams struct {
 	// Limit The maximum number of items.
@@ -5726,16 +5663,19 @@ type ListWebhooksParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Topic List only the webhooks of this topic.
+	Topic *string `form:"topic,omitempty" json:"topic,omitempty"`
 }
 
 // CreateApiKeyJSONRequestBody defines body for CreateApiKey for application/json ContentType.
 type CreateApiKeyJSONRequestBody = ApiKeySpec
 
-// AlterApiKeyApplicationMergePatchPlusJSONRequestBody defines body for AlterApiKey for application/merge-patch+json ContentType.
-type AlterApiKeyApplicationMergePatchPlusJSONRequestBody = ApiKeyChange
+// UpdateApiKeyApplicationMergePatchPlusJSONRequestBody defines body for UpdateApiKey for application/merge-patch+json ContentType.
+type UpdateApiKeyApplicationMergePatchPlusJSONRequestBody = ApiKeyChange
 
-// AlterClusterApplicationMergePatchPlusJSONRequestBody defines body for AlterCluster for application/merge-patch+json ContentType.
-type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
+// UpdateClusterApplicationMergePatchPlusJSONRequestBody defines body for UpdateCluster for application/merge-patch+json ContentType.
+type UpdateClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 
 // RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
 type RecoverClusterJSONRequestBody = RecoveryRequest
@@ -5752,8 +5692,8 @@ type CreateTicketJSONRequestBody = TicketSpec
 // CreateTokenJSONRequestBody defines body for CreateToken for application/json ContentType.
 type CreateTokenJSONRequestBody = TokenSpec
 
-// AlterTopicApplicationMergePatchPlusJSONRequestBody defines body for AlterTopic for application/merge-patch+json ContentType.
-type AlterTopicApplicationMergePatchPlusJSONRequestBody = TopicChange
+// UpdateTopicApplicationMergePatchPlusJSONRequestBody defines body for UpdateTopic for application/merge-patch+json ContentType.
+type UpdateTopicApplicationMergePatchPlusJSONRequestBody = TopicChange
 
 // CreateTopicJSONRequestBody defines body for CreateTopic for application/json ContentType.
 type CreateTopicJSONRequestBody = TopicSpec
@@ -5764,8 +5704,8 @@ type ProduceBatchJSONRequestBody = Batch
 // EraseRecordsJSONRequestBody defines body for EraseRecords for application/json ContentType.
 type EraseRecordsJSONRequestBody = Erasure
 
-// AlterGroupApplicationMergePatchPlusJSONRequestBody defines body for AlterGroup for application/merge-patch+json ContentType.
-type AlterGroupApplicationMergePatchPlusJSONRequestBody = GroupChange
+// UpdateGroupApplicationMergePatchPlusJSONRequestBody defines body for UpdateGroup for application/merge-patch+json ContentType.
+type UpdateGroupApplicationMergePatchPlusJSONRequestBody = GroupChange
 
 // CreateGroupJSONRequestBody defines body for CreateGroup for application/json ContentType.
 type CreateGroupJSONRequestBody = GroupSpec
@@ -5788,8 +5728,8 @@ type MoveReplicasJSONRequestBody = Replicas
 // TrimPartitionJSONRequestBody defines body for TrimPartition for application/json ContentType.
 type TrimPartitionJSONRequestBody = Trim
 
-// MoveScheduleJSONRequestBody defines body for MoveSchedule for application/json ContentType.
-type MoveScheduleJSONRequestBody = ScheduleMove
+// UpdateScheduleJSONRequestBody defines body for UpdateSchedule for application/json ContentType.
+type UpdateScheduleJSONRequestBody = ScheduleChange
 
 // PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
 type PutScheduleJSONRequestBody = ScheduleInput
@@ -6090,62 +6030,62 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // The interface specification for the client above.
 type ClientInterface interface {
 
-	// ListApiKeys List the keys, without their secrets
+	// ListApiKeys List the API keys, without their secrets
 	//
-	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	// The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
 	//
 	// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
 	ListApiKeys(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateApiKeyWithBody Create a key
+	// CreateApiKeyWithBody Create an API key
 	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
 	CreateApiKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateApiKey Create a key
+	// CreateApiKey Create an API key
 	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
 	CreateApiKey(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RevokeApiKey Revoke a key and its tokens
+	// RevokeApiKey Revoke an API key and its tokens
 	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+	// Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
 	RevokeApiKey(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetApiKey Show a key, without its secret
+	// GetApiKey Show an API key, without its secret
 	//
 	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 	//
 	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
 	GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterApiKeyWithBody Change the grants, limits, name or expiry of a key
+	// UpdateApiKeyWithBody Change the grants, limits, name or expiry of an API key
 	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-	AlterApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+	UpdateApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+	// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of an API key
 	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
-	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-	AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+	UpdateApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListBrokers List the brokers
 	//
@@ -6196,23 +6136,23 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterClusterWithBody Name the cluster
+	// UpdateClusterWithBody Name the cluster
 	//
 	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-	AlterClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+	UpdateClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
+	// UpdateClusterWithApplicationMergePatchPlusJSONBody Name the cluster
 	//
 	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
-	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-	AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+	UpdateClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body UpdateClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PlanRebalance Show what a rebalance would move
 	//
@@ -6253,7 +6193,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListGroups List the consumer groups of all topics
+	// ListGroups List the consumer groups
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 	//
@@ -6301,14 +6241,14 @@ type ClientInterface interface {
 
 	// Login Log a browser in, for the broker’s own pages
 	//
-	// Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+	// Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
 	//
 	// Corresponds with POST /v1/login (the `Login` operationId).
 	Login(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// Logout Remove the login cookie from the browser
 	//
-	// Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+	// Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
 	//
 	// Corresponds with POST /v1/logout (the `Logout` operationId).
 	Logout(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6341,18 +6281,18 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
 	GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to a key
+	// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to an API key
 	//
-	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to a key
+	// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to an API key
 	//
-	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -6361,7 +6301,7 @@ type ClientInterface interface {
 
 	// CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
-	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6370,7 +6310,7 @@ type ClientInterface interface {
 
 	// CreateTicket Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
-	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -6379,7 +6319,7 @@ type ClientInterface interface {
 
 	// CreateTokenWithBody Create a short-lived token for a browser or an end user
 	//
-	// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6388,7 +6328,7 @@ type ClientInterface interface {
 
 	// CreateToken Create a short-lived token for a browser or an end user
 	//
-	// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -6416,23 +6356,23 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopic(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterTopicWithBody Change a topic’s settings or add partitions
+	// UpdateTopicWithBody Change a topic’s settings or add partitions
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+	UpdateTopicWithBody(ctx context.Context, topic TopicPath, params *UpdateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
+	// UpdateTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+	UpdateTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateTopicWithBody Create a topic
 	//
@@ -6495,13 +6435,6 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListTopicGroups List the consumer groups of a topic
-	//
-	// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-	ListTopicGroups(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// DeleteGroup Delete a consumer group and its positions
 	//
 	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
@@ -6516,23 +6449,23 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 	GetGroup(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterGroupWithBody Pause or resume a consumer group, or change its settings
+	// UpdateGroupWithBody Pause or resume a consumer group, or change its settings
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+	UpdateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
+	// UpdateGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+	UpdateGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateGroupWithBody Create a consumer group
 	//
@@ -6552,7 +6485,7 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
 	CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListGroupErrors Count the running, waiting or parked records by their last error
+	// ListGroupErrors Count the running, delayed or parked records by their last error
 	//
 	// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
@@ -6580,9 +6513,9 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNext(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListGroupRecords List the records that are running, waiting or parked
+	// ListGroupRecords List the records that are running, delayed or parked
 	//
-	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	// Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
 	ListGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6778,23 +6711,23 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
 	GetSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveScheduleWithBody Change when a schedule is due
+	// UpdateScheduleWithBody Change when a schedule is due
 	//
 	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-	MoveScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+	UpdateScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveSchedule Change when a schedule is due
+	// UpdateSchedule Change when a schedule is due
 	//
 	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes a body of the `application/json` content type.
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-	MoveSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+	UpdateSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body UpdateScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutScheduleWithBody Create or replace a named schedule
 	//
@@ -6857,13 +6790,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListTopicWebhooks List the webhooks of a topic
-	//
-	// Sorted by name. Needs `manage:{topic}`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
-	ListTopicWebhooks(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteWebhook Delete a webhook and its consumer group
 	//
@@ -6954,7 +6880,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
 	AbortTransaction(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListWebhooks List the webhooks of all topics
+	// ListWebhooks List the webhooks
 	//
 	// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
 	//
@@ -6969,9 +6895,9 @@ type ClientInterface interface {
 	WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
-// ListApiKeys List the keys, without their secrets
+// ListApiKeys List the API keys, without their secrets
 //
-// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+// The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
 //
 // Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
 func (c *Client) ListApiKeys(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6986,9 +6912,9 @@ func (c *Client) ListApiKeys(ctx context.Context, params *ListApiKeysParams, req
 	return c.Client.Do(req)
 }
 
-// CreateApiKeyWithBody Create a key
+// CreateApiKeyWithBody Create an API key
 //
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7005,9 +6931,9 @@ func (c *Client) CreateApiKeyWithBody(ctx context.Context, contentType string, b
 	return c.Client.Do(req)
 }
 
-// CreateApiKey Create a key
+// CreateApiKey Create an API key
 //
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7024,9 +6950,9 @@ func (c *Client) CreateApiKey(ctx context.Context, body CreateApiKeyJSONRequestB
 	return c.Client.Do(req)
 }
 
-// RevokeApiKey Revoke a key and its tokens
+// RevokeApiKey Revoke an API key and its tokens
 //
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+// Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 //
 // Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
 func (c *Client) RevokeApiKey(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7041,7 +6967,7 @@ func (c *Client) RevokeApiKey(ctx context.Context, apiKey ApiKeyPath, params *Re
 	return c.Client.Do(req)
 }
 
-// GetApiKey Show a key, without its secret
+// GetApiKey Show an API key, without its secret
 //
 // `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 //
@@ -7058,15 +6984,15 @@ func (c *Client) GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ..
 	return c.Client.Do(req)
 }
 
-// AlterApiKeyWithBody Change the grants, limits, name or expiry of a key
+// UpdateApiKeyWithBody Change the grants, limits, name or expiry of an API key
 //
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-func (c *Client) AlterApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterApiKeyRequestWithBody(c.Server, apiKey, params, contentType, body)
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+func (c *Client) UpdateApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateApiKeyRequestWithBody(c.Server, apiKey, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7077,15 +7003,15 @@ func (c *Client) AlterApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, par
 	return c.Client.Do(req)
 }
 
-// AlterApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of an API key
 //
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
-// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-func (c *Client) AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, apiKey, params, body)
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+func (c *Client) UpdateApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateApiKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, apiKey, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7215,15 +7141,15 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// AlterClusterWithBody Name the cluster
+// UpdateClusterWithBody Name the cluster
 //
 // The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-func (c *Client) AlterClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterClusterRequestWithBody(c.Server, contentType, body)
+// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+func (c *Client) UpdateClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateClusterRequestWithBody(c.Server, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7234,15 +7160,15 @@ func (c *Client) AlterClusterWithBody(ctx context.Context, contentType string, b
 	return c.Client.Do(req)
 }
 
-// AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
+// UpdateClusterWithApplicationMergePatchPlusJSONBody Name the cluster
 //
 // The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
-// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-func (c *Client) AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody(c.Server, body)
+// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+func (c *Client) UpdateClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body UpdateClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateClusterRequestWithApplicationMergePatchPlusJSONBody(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7342,7 +7268,7 @@ func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// ListGroups List the consumer groups of all topics
+// ListGroups List the consumer groups
 //
 // Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 //
@@ -7450,7 +7376,7 @@ func (c *Client) PutIssuer(ctx context.Context, issuer IssuerPath, params *PutIs
 
 // Login Log a browser in, for the broker’s own pages
 //
-// Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+// Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
 //
 // Corresponds with POST /v1/login (the `Login` operationId).
 func (c *Client) Login(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7467,7 +7393,7 @@ func (c *Client) Login(ctx context.Context, reqEditors ...RequestEditorFn) (*htt
 
 // Logout Remove the login cookie from the browser
 //
-// Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+// Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
 //
 // Corresponds with POST /v1/logout (the `Logout` operationId).
 func (c *Client) Logout(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7550,9 +7476,9 @@ func (c *Client) GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors .
 	return c.Client.Do(req)
 }
 
-// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to a key
+// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to an API key
 //
-// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7569,9 +7495,9 @@ func (c *Client) TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath,
 	return c.Client.Do(req)
 }
 
-// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to a key
+// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to an API key
 //
-// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7590,7 +7516,7 @@ func (c *Client) TransferOwnedWork(ctx context.Context, owner OwnerPath, body Tr
 
 // CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
-// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7609,7 +7535,7 @@ func (c *Client) CreateTicketWithBody(ctx context.Context, contentType string, b
 
 // CreateTicket Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
-// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7628,7 +7554,7 @@ func (c *Client) CreateTicket(ctx context.Context, body CreateTicketJSONRequestB
 
 // CreateTokenWithBody Create a short-lived token for a browser or an end user
 //
-// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7647,7 +7573,7 @@ func (c *Client) CreateTokenWithBody(ctx context.Context, contentType string, bo
 
 // CreateToken Create a short-lived token for a browser or an end user
 //
-// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7715,15 +7641,15 @@ func (c *Client) GetTopic(ctx context.Context, topic TopicPath, params *GetTopic
 	return c.Client.Do(req)
 }
 
-// AlterTopicWithBody Change a topic’s settings or add partitions
+// UpdateTopicWithBody Change a topic’s settings or add partitions
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *Client) AlterTopicWithBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterTopicRequestWithBody(c.Server, topic, params, contentType, body)
+// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+func (c *Client) UpdateTopicWithBody(ctx context.Context, topic TopicPath, params *UpdateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateTopicRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7734,15 +7660,15 @@ func (c *Client) AlterTopicWithBody(ctx context.Context, topic TopicPath, params
 	return c.Client.Do(req)
 }
 
-// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
+// UpdateTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
-// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, params, body)
+// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+func (c *Client) UpdateTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateTopicRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7884,23 +7810,6 @@ func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *Foll
 	return c.Client.Do(req)
 }
 
-// ListTopicGroups List the consumer groups of a topic
-//
-// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-//
-// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-func (c *Client) ListTopicGroups(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListTopicGroupsRequest(c.Server, topic, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // DeleteGroup Delete a consumer group and its positions
 //
 // The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
@@ -7935,15 +7844,15 @@ func (c *Client) GetGroup(ctx context.Context, topic TopicPath, group GroupPath,
 	return c.Client.Do(req)
 }
 
-// AlterGroupWithBody Pause or resume a consumer group, or change its settings
+// UpdateGroupWithBody Pause or resume a consumer group, or change its settings
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *Client) AlterGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterGroupRequestWithBody(c.Server, topic, group, params, contentType, body)
+// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+func (c *Client) UpdateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateGroupRequestWithBody(c.Server, topic, group, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7954,15 +7863,15 @@ func (c *Client) AlterGroupWithBody(ctx context.Context, topic TopicPath, group 
 	return c.Client.Do(req)
 }
 
-// AlterGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
+// UpdateGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
-// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, group, params, body)
+// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+func (c *Client) UpdateGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateGroupRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, group, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8011,7 +7920,7 @@ func (c *Client) CreateGroup(ctx context.Context, topic TopicPath, group GroupPa
 	return c.Client.Do(req)
 }
 
-// ListGroupErrors Count the running, waiting or parked records by their last error
+// ListGroupErrors Count the running, delayed or parked records by their last error
 //
 // Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
@@ -8079,9 +7988,9 @@ func (c *Client) FetchNext(ctx context.Context, topic TopicPath, group GroupPath
 	return c.Client.Do(req)
 }
 
-// ListGroupRecords List the records that are running, waiting or parked
+// ListGroupRecords List the records that are running, delayed or parked
 //
-// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+// Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
 func (c *Client) ListGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8517,15 +8426,15 @@ func (c *Client) GetSchedule(ctx context.Context, topic TopicPath, schedule Sche
 	return c.Client.Do(req)
 }
 
-// MoveScheduleWithBody Change when a schedule is due
+// UpdateScheduleWithBody Change when a schedule is due
 //
 // It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-func (c *Client) MoveScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewMoveScheduleRequestWithBody(c.Server, topic, schedule, contentType, body)
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+func (c *Client) UpdateScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateScheduleRequestWithBody(c.Server, topic, schedule, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8536,15 +8445,15 @@ func (c *Client) MoveScheduleWithBody(ctx context.Context, topic TopicPath, sche
 	return c.Client.Do(req)
 }
 
-// MoveSchedule Change when a schedule is due
+// UpdateSchedule Change when a schedule is due
 //
 // It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes a body of the `application/json` content type.
 //
-// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-func (c *Client) MoveSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewMoveScheduleRequest(c.Server, topic, schedule, body)
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+func (c *Client) UpdateSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body UpdateScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateScheduleRequest(c.Server, topic, schedule, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8687,23 +8596,6 @@ func (c *Client) GetValue(ctx context.Context, topic TopicPath, key KeyPath, par
 // Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutValueRequestWithBody(c.Server, topic, key, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListTopicWebhooks List the webhooks of a topic
-//
-// Sorted by name. Needs `manage:{topic}`.
-//
-// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
-func (c *Client) ListTopicWebhooks(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListTopicWebhooksRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
 	}
@@ -8913,7 +8805,7 @@ func (c *Client) AbortTransaction(ctx context.Context, transaction string, reqEd
 	return c.Client.Do(req)
 }
 
-// ListWebhooks List the webhooks of all topics
+// ListWebhooks List the webhooks
 //
 // Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
 //
@@ -9136,19 +9028,19 @@ func NewGetApiKeyRequest(server string, apiKey ApiKeyPath) (*http.Request, error
 	return req, nil
 }
 
-// NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterApiKey builder with application/merge-patch+json body
-func NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody(server string, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+// NewUpdateApiKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic UpdateApiKey builder with application/merge-patch+json body
+func NewUpdateApiKeyRequestWithApplicationMergePatchPlusJSONBody(server string, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewAlterApiKeyRequestWithBody(server, apiKey, params, "application/merge-patch+json", bodyReader)
+	return NewUpdateApiKeyRequestWithBody(server, apiKey, params, "application/merge-patch+json", bodyReader)
 }
 
-// NewAlterApiKeyRequestWithBody constructs an http.Request for the AlterApiKey method, with any body, and a specified content type
-func NewAlterApiKeyRequestWithBody(server string, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader) (*http.Request, error) {
+// NewUpdateApiKeyRequestWithBody constructs an http.Request for the UpdateApiKey method, with any body, and a specified content type
+func NewUpdateApiKeyRequestWithBody(server string, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9449,19 +9341,19 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
-// NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterCluster builder with application/merge-patch+json body
-func NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody(server string, body AlterClusterApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+// NewUpdateClusterRequestWithApplicationMergePatchPlusJSONBody calls the generic UpdateCluster builder with application/merge-patch+json body
+func NewUpdateClusterRequestWithApplicationMergePatchPlusJSONBody(server string, body UpdateClusterApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewAlterClusterRequestWithBody(server, "application/merge-patch+json", bodyReader)
+	return NewUpdateClusterRequestWithBody(server, "application/merge-patch+json", bodyReader)
 }
 
-// NewAlterClusterRequestWithBody constructs an http.Request for the AlterCluster method, with any body, and a specified content type
-func NewAlterClusterRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+// NewUpdateClusterRequestWithBody constructs an http.Request for the UpdateCluster method, with any body, and a specified content type
+func NewUpdateClusterRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -9665,6 +9557,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 		if params.PageToken != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Topic != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "topic", *params.Topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -10445,19 +10349,19 @@ func NewGetTopicRequest(server string, topic TopicPath, params *GetTopicParams) 
 	return req, nil
 }
 
-// NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterTopic builder with application/merge-patch+json body
-func NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+// NewUpdateTopicRequestWithApplicationMergePatchPlusJSONBody calls the generic UpdateTopic builder with application/merge-patch+json body
+func NewUpdateTopicRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewAlterTopicRequestWithBody(server, topic, params, "application/merge-patch+json", bodyReader)
+	return NewUpdateTopicRequestWithBody(server, topic, params, "application/merge-patch+json", bodyReader)
 }
 
-// NewAlterTopicRequestWithBody constructs an http.Request for the AlterTopic method, with any body, and a specified content type
-func NewAlterTopicRequestWithBody(server string, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader) (*http.Request, error) {
+// NewUpdateTopicRequestWithBody constructs an http.Request for the UpdateTopic method, with any body, and a specified content type
+func NewUpdateTopicRequestWithBody(server string, topic TopicPath, params *UpdateTopicParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10952,103 +10856,6 @@ func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEvents
 	return req, nil
 }
 
-// NewListTopicGroupsRequest constructs an http.Request for the ListTopicGroups method
-func NewListTopicGroupsRequest(server string, topic TopicPath, params *ListTopicGroupsParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/groups", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Prefix != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Sort != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewDeleteGroupRequest constructs an http.Request for the DeleteGroup method
 func NewDeleteGroupRequest(server string, topic TopicPath, group GroupPath, params *DeleteGroupParams) (*http.Request, error) {
 	var err error
@@ -11146,19 +10953,19 @@ func NewGetGroupRequest(server string, topic TopicPath, group GroupPath) (*http.
 	return req, nil
 }
 
-// NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterGroup builder with application/merge-patch+json body
-func NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+// NewUpdateGroupRequestWithApplicationMergePatchPlusJSONBody calls the generic UpdateGroup builder with application/merge-patch+json body
+func NewUpdateGroupRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewAlterGroupRequestWithBody(server, topic, group, params, "application/merge-patch+json", bodyReader)
+	return NewUpdateGroupRequestWithBody(server, topic, group, params, "application/merge-patch+json", bodyReader)
 }
 
-// NewAlterGroupRequestWithBody constructs an http.Request for the AlterGroup method, with any body, and a specified content type
-func NewAlterGroupRequestWithBody(server string, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader) (*http.Request, error) {
+// NewUpdateGroupRequestWithBody constructs an http.Request for the UpdateGroup method, with any body, and a specified content type
+func NewUpdateGroupRequestWithBody(server string, topic TopicPath, group GroupPath, params *UpdateGroupParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -13572,19 +13379,19 @@ func NewGetScheduleRequest(server string, topic TopicPath, schedule SchedulePath
 	return req, nil
 }
 
-// NewMoveScheduleRequest calls the generic MoveSchedule builder with application/json body
-func NewMoveScheduleRequest(server string, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody) (*http.Request, error) {
+// NewUpdateScheduleRequest calls the generic UpdateSchedule builder with application/json body
+func NewUpdateScheduleRequest(server string, topic TopicPath, schedule SchedulePath, body UpdateScheduleJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewMoveScheduleRequestWithBody(server, topic, schedule, "application/json", bodyReader)
+	return NewUpdateScheduleRequestWithBody(server, topic, schedule, "application/json", bodyReader)
 }
 
-// NewMoveScheduleRequestWithBody constructs an http.Request for the MoveSchedule method, with any body, and a specified content type
-func NewMoveScheduleRequestWithBody(server string, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader) (*http.Request, error) {
+// NewUpdateScheduleRequestWithBody constructs an http.Request for the UpdateSchedule method, with any body, and a specified content type
+func NewUpdateScheduleRequestWithBody(server string, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -14530,79 +14337,6 @@ func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, par
 	return req, nil
 }
 
-// NewListTopicWebhooksRequest constructs an http.Request for the ListTopicWebhooks method
-func NewListTopicWebhooksRequest(server string, topic TopicPath, params *ListTopicWebhooksParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewDeleteWebhookRequest constructs an http.Request for the DeleteWebhook method
 func NewDeleteWebhookRequest(server string, topic TopicPath, webhook WebhookPath) (*http.Request, error) {
 	var err error
@@ -15053,6 +14787,18 @@ func NewListWebhooksRequest(server string, params *ListWebhooksParams) (*http.Re
 
 		}
 
+		if params.Topic != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "topic", *params.Topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -15138,43 +14884,43 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
-	// ListApiKeysWithResponse List the keys, without their secrets
+	// ListApiKeysWithResponse List the API keys, without their secrets
 	//
-	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	// The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
 	ListApiKeysWithResponse(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*ListApiKeysResponse, error)
 
-	// CreateApiKeyWithBodyWithResponse Create a key
+	// CreateApiKeyWithBodyWithResponse Create an API key
 	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
 	CreateApiKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error)
 
-	// CreateApiKeyWithResponse Create a key
+	// CreateApiKeyWithResponse Create an API key
 	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
 	CreateApiKeyWithResponse(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error)
 
-	// RevokeApiKeyWithResponse Revoke a key and its tokens
+	// RevokeApiKeyWithResponse Revoke an API key and its tokens
 	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+	// Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
 	RevokeApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*RevokeApiKeyResponse, error)
 
-	// GetApiKeyWithResponse Show a key, without its secret
+	// GetApiKeyWithResponse Show an API key, without its secret
 	//
 	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 	//
@@ -15183,23 +14929,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
 	GetApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*GetApiKeyResponse, error)
 
-	// AlterApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+	// UpdateApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of an API key
 	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-	AlterApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error)
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+	UpdateApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error)
 
-	// AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+	// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of an API key
 	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-	AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error)
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+	UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error)
 
 	// ListBrokersWithResponse List the brokers
 	//
@@ -15264,23 +15010,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
-	// AlterClusterWithBodyWithResponse Name the cluster
+	// UpdateClusterWithBodyWithResponse Name the cluster
 	//
 	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-	AlterClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error)
+	// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+	UpdateClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateClusterResponse, error)
 
-	// AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
+	// UpdateClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
 	//
 	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-	AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error)
+	// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+	UpdateClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body UpdateClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateClusterResponse, error)
 
 	// PlanRebalanceWithResponse Show what a rebalance would move
 	//
@@ -15327,7 +15073,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error)
 
-	// ListGroupsWithResponse List the consumer groups of all topics
+	// ListGroupsWithResponse List the consumer groups
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 	//
@@ -15383,7 +15129,7 @@ type ClientWithResponsesInterface interface {
 
 	// LoginWithResponse Log a browser in, for the broker’s own pages
 	//
-	// Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+	// Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15392,7 +15138,7 @@ type ClientWithResponsesInterface interface {
 
 	// LogoutWithResponse Remove the login cookie from the browser
 	//
-	// Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+	// Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15435,18 +15181,18 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
 	GetOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*GetOwnedWorkResponse, error)
 
-	// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to a key
+	// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to an API key
 	//
-	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWorkWithBodyWithResponse(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error)
 
-	// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to a key
+	// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to an API key
 	//
-	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15455,7 +15201,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
-	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15464,7 +15210,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTicketWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
-	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15473,7 +15219,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTokenWithBodyWithResponse Create a short-lived token for a browser or an end user
 	//
-	// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15482,7 +15228,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTokenWithResponse Create a short-lived token for a browser or an end user
 	//
-	// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15516,23 +15262,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopicWithResponse(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error)
 
-	// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
+	// UpdateTopicWithBodyWithResponse Change a topic’s settings or add partitions
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+	UpdateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *UpdateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateTopicResponse, error)
 
-	// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
+	// UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+	UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateTopicResponse, error)
 
 	// CreateTopicWithBodyWithResponse Create a topic
 	//
@@ -15597,15 +15343,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEventsWithResponse(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error)
 
-	// ListTopicGroupsWithResponse List the consumer groups of a topic
-	//
-	// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-	ListTopicGroupsWithResponse(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error)
-
 	// DeleteGroupWithResponse Delete a consumer group and its positions
 	//
 	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
@@ -15624,23 +15361,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 	GetGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupResponse, error)
 
-	// AlterGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
+	// UpdateGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+	UpdateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error)
 
-	// AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
+	// UpdateGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
 	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+	UpdateGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error)
 
 	// CreateGroupWithBodyWithResponse Create a consumer group
 	//
@@ -15660,7 +15397,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
 	CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
-	// ListGroupErrorsWithResponse Count the running, waiting or parked records by their last error
+	// ListGroupErrorsWithResponse Count the running, delayed or parked records by their last error
 	//
 	// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
@@ -15696,9 +15433,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNextWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error)
 
-	// ListGroupRecordsWithResponse List the records that are running, waiting or parked
+	// ListGroupRecordsWithResponse List the records that are running, delayed or parked
 	//
-	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	// Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15912,23 +15649,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
 	GetScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*GetScheduleResponse, error)
 
-	// MoveScheduleWithBodyWithResponse Change when a schedule is due
+	// UpdateScheduleWithBodyWithResponse Change when a schedule is due
 	//
 	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-	MoveScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+	UpdateScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateScheduleResponse, error)
 
-	// MoveScheduleWithResponse Change when a schedule is due
+	// UpdateScheduleWithResponse Change when a schedule is due
 	//
 	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-	MoveScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error)
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+	UpdateScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body UpdateScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateScheduleResponse, error)
 
 	// PutScheduleWithBodyWithResponse Create or replace a named schedule
 	//
@@ -16001,15 +15738,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
-
-	// ListTopicWebhooksWithResponse List the webhooks of a topic
-	//
-	// Sorted by name. Needs `manage:{topic}`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
-	ListTopicWebhooksWithResponse(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*ListTopicWebhooksResponse, error)
 
 	// DeleteWebhookWithResponse Delete a webhook and its consumer group
 	//
@@ -16110,7 +15838,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
 	AbortTransactionWithResponse(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*AbortTransactionResponse, error)
 
-	// ListWebhooksWithResponse List the webhooks of all topics
+	// ListWebhooksWithResponse List the webhooks
 	//
 	// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
 	//
@@ -16335,12 +16063,12 @@ func (r GetApiKeyResponse) ContentType() string {
 	return ""
 }
 
-// AlterApiKeyResponse200Headers the declared response headers of an HTTP 200 response for AlterApiKey
-type AlterApiKeyResponse200Headers struct {
+// UpdateApiKeyResponse200Headers the declared response headers of an HTTP 200 response for UpdateApiKey
+type UpdateApiKeyResponse200Headers struct {
 	ETag string
 }
 
-type AlterApiKeyResponse struct {
+type UpdateApiKeyResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
@@ -16348,26 +16076,26 @@ type AlterApiKeyResponse struct {
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *AlterApiKeyResponse200Headers
+	Headers200 *UpdateApiKeyResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AlterApiKeyResponse) GetJSON200() *ChangedApiKey {
+func (r UpdateApiKeyResponse) GetJSON200() *ChangedApiKey {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AlterApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r UpdateApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r AlterApiKeyResponse) GetBody() []byte {
+func (r UpdateApiKeyResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r AlterApiKeyResponse) Status() string {
+func (r UpdateApiKeyResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -16375,7 +16103,7 @@ func (r AlterApiKeyResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r AlterApiKeyResponse) StatusCode() int {
+func (r UpdateApiKeyResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -16383,7 +16111,7 @@ func (r AlterApiKeyResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AlterApiKeyResponse) ContentType() string {
+func (r UpdateApiKeyResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16733,7 +16461,7 @@ func (r GetClusterResponse) ContentType() string {
 	return ""
 }
 
-type AlterClusterResponse struct {
+type UpdateClusterResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
@@ -16743,22 +16471,22 @@ type AlterClusterResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AlterClusterResponse) GetJSON200() *Cluster {
+func (r UpdateClusterResponse) GetJSON200() *Cluster {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r UpdateClusterResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r AlterClusterResponse) GetBody() []byte {
+func (r UpdateClusterResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r AlterClusterResponse) Status() string {
+func (r UpdateClusterResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -16766,7 +16494,7 @@ func (r AlterClusterResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r AlterClusterResponse) StatusCode() int {
+func (r UpdateClusterResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -16774,7 +16502,7 @@ func (r AlterClusterResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AlterClusterResponse) ContentType() string {
+func (r UpdateClusterResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17817,12 +17545,12 @@ func (r GetTopicResponse) ContentType() string {
 	return ""
 }
 
-// AlterTopicResponse200Headers the declared response headers of an HTTP 200 response for AlterTopic
-type AlterTopicResponse200Headers struct {
+// UpdateTopicResponse200Headers the declared response headers of an HTTP 200 response for UpdateTopic
+type UpdateTopicResponse200Headers struct {
 	ETag string
 }
 
-type AlterTopicResponse struct {
+type UpdateTopicResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
@@ -17830,26 +17558,26 @@ type AlterTopicResponse struct {
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *AlterTopicResponse200Headers
+	Headers200 *UpdateTopicResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AlterTopicResponse) GetJSON200() *Topic {
+func (r UpdateTopicResponse) GetJSON200() *Topic {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r UpdateTopicResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r AlterTopicResponse) GetBody() []byte {
+func (r UpdateTopicResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r AlterTopicResponse) Status() string {
+func (r UpdateTopicResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -17857,7 +17585,7 @@ func (r AlterTopicResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r AlterTopicResponse) StatusCode() int {
+func (r UpdateTopicResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -17865,7 +17593,7 @@ func (r AlterTopicResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AlterTopicResponse) ContentType() string {
+func (r UpdateTopicResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -18123,54 +17851,6 @@ func (r FollowEventsResponse) ContentType() string {
 	return ""
 }
 
-type ListTopicGroupsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *GroupList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListTopicGroupsResponse) GetJSON200() *GroupList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListTopicGroupsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListTopicGroupsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListTopicGroupsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListTopicGroupsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type DeleteGroupResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -18267,12 +17947,12 @@ func (r GetGroupResponse) ContentType() string {
 	return ""
 }
 
-// AlterGroupResponse200Headers the declared response headers of an HTTP 200 response for AlterGroup
-type AlterGroupResponse200Headers struct {
+// UpdateGroupResponse200Headers the declared response headers of an HTTP 200 response for UpdateGroup
+type UpdateGroupResponse200Headers struct {
 	ETag string
 }
 
-type AlterGroupResponse struct {
+type UpdateGroupResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
@@ -18280,26 +17960,26 @@ type AlterGroupResponse struct {
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *AlterGroupResponse200Headers
+	Headers200 *UpdateGroupResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AlterGroupResponse) GetJSON200() *GroupInfo {
+func (r UpdateGroupResponse) GetJSON200() *GroupInfo {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r UpdateGroupResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r AlterGroupResponse) GetBody() []byte {
+func (r UpdateGroupResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r AlterGroupResponse) Status() string {
+func (r UpdateGroupResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -18307,7 +17987,7 @@ func (r AlterGroupResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r AlterGroupResponse) StatusCode() int {
+func (r UpdateGroupResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -18315,7 +17995,7 @@ func (r AlterGroupResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AlterGroupResponse) ContentType() string {
+func (r UpdateGroupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -19609,7 +19289,7 @@ func (r GetScheduleResponse) ContentType() string {
 	return ""
 }
 
-type MoveScheduleResponse struct {
+type UpdateScheduleResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
@@ -19619,22 +19299,22 @@ type MoveScheduleResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r MoveScheduleResponse) GetJSON200() *ScheduleReceipt {
+func (r UpdateScheduleResponse) GetJSON200() *ScheduleReceipt {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r MoveScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r UpdateScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r MoveScheduleResponse) GetBody() []byte {
+func (r UpdateScheduleResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r MoveScheduleResponse) Status() string {
+func (r UpdateScheduleResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -19642,7 +19322,7 @@ func (r MoveScheduleResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r MoveScheduleResponse) StatusCode() int {
+func (r UpdateScheduleResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -19650,7 +19330,7 @@ func (r MoveScheduleResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r MoveScheduleResponse) ContentType() string {
+func (r UpdateScheduleResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20064,54 +19744,6 @@ func (r PutValueResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PutValueResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListTopicWebhooksResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *WebhookList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListTopicWebhooksResponse) GetJSON200() *WebhookList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListTopicWebhooksResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListTopicWebhooksResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListTopicWebhooksResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListTopicWebhooksResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListTopicWebhooksResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20605,9 +20237,9 @@ func (r WhoAmIResponse) ContentType() string {
 	return ""
 }
 
-// ListApiKeysWithResponse List the keys, without their secrets
+// ListApiKeysWithResponse List the API keys, without their secrets
 //
-// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+// The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -20620,9 +20252,9 @@ func (c *ClientWithResponses) ListApiKeysWithResponse(ctx context.Context, param
 	return ParseListApiKeysResponse(rsp)
 }
 
-// CreateApiKeyWithBodyWithResponse Create a key
+// CreateApiKeyWithBodyWithResponse Create an API key
 //
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -20635,9 +20267,9 @@ func (c *ClientWithResponses) CreateApiKeyWithBodyWithResponse(ctx context.Conte
 	return ParseCreateApiKeyResponse(rsp)
 }
 
-// CreateApiKeyWithResponse Create a key
+// CreateApiKeyWithResponse Create an API key
 //
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -20650,9 +20282,9 @@ func (c *ClientWithResponses) CreateApiKeyWithResponse(ctx context.Context, body
 	return ParseCreateApiKeyResponse(rsp)
 }
 
-// RevokeApiKeyWithResponse Revoke a key and its tokens
+// RevokeApiKeyWithResponse Revoke an API key and its tokens
 //
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+// Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -20665,7 +20297,7 @@ func (c *ClientWithResponses) RevokeApiKeyWithResponse(ctx context.Context, apiK
 	return ParseRevokeApiKeyResponse(rsp)
 }
 
-// GetApiKeyWithResponse Show a key, without its secret
+// GetApiKeyWithResponse Show an API key, without its secret
 //
 // `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 //
@@ -20680,34 +20312,34 @@ func (c *ClientWithResponses) GetApiKeyWithResponse(ctx context.Context, apiKey 
 	return ParseGetApiKeyResponse(rsp)
 }
 
-// AlterApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+// UpdateApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of an API key
 //
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-func (c *ClientWithResponses) AlterApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error) {
-	rsp, err := c.AlterApiKeyWithBody(ctx, apiKey, params, contentType, body, reqEditors...)
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+func (c *ClientWithResponses) UpdateApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error) {
+	rsp, err := c.UpdateApiKeyWithBody(ctx, apiKey, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterApiKeyResponse(rsp)
+	return ParseUpdateApiKeyResponse(rsp)
 }
 
-// AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of an API key
 //
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
-func (c *ClientWithResponses) AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error) {
-	rsp, err := c.AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx, apiKey, params, body, reqEditors...)
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
+func (c *ClientWithResponses) UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error) {
+	rsp, err := c.UpdateApiKeyWithApplicationMergePatchPlusJSONBody(ctx, apiKey, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterApiKeyResponse(rsp)
+	return ParseUpdateApiKeyResponse(rsp)
 }
 
 // ListBrokersWithResponse List the brokers
@@ -20815,34 +20447,34 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 	return ParseGetClusterResponse(rsp)
 }
 
-// AlterClusterWithBodyWithResponse Name the cluster
+// UpdateClusterWithBodyWithResponse Name the cluster
 //
 // The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-func (c *ClientWithResponses) AlterClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error) {
-	rsp, err := c.AlterClusterWithBody(ctx, contentType, body, reqEditors...)
+// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+func (c *ClientWithResponses) UpdateClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateClusterResponse, error) {
+	rsp, err := c.UpdateClusterWithBody(ctx, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterClusterResponse(rsp)
+	return ParseUpdateClusterResponse(rsp)
 }
 
-// AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
+// UpdateClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
 //
 // The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
-func (c *ClientWithResponses) AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error) {
-	rsp, err := c.AlterClusterWithApplicationMergePatchPlusJSONBody(ctx, body, reqEditors...)
+// Corresponds with PATCH /v1/cluster (the `UpdateCluster` operationId).
+func (c *ClientWithResponses) UpdateClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body UpdateClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateClusterResponse, error) {
+	rsp, err := c.UpdateClusterWithApplicationMergePatchPlusJSONBody(ctx, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterClusterResponse(rsp)
+	return ParseUpdateClusterResponse(rsp)
 }
 
 // PlanRebalanceWithResponse Show what a rebalance would move
@@ -20920,7 +20552,7 @@ func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, req
 	return ParseFinishUpgradeResponse(rsp)
 }
 
-// ListGroupsWithResponse List the consumer groups of all topics
+// ListGroupsWithResponse List the consumer groups
 //
 // Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 //
@@ -21012,7 +20644,7 @@ func (c *ClientWithResponses) PutIssuerWithResponse(ctx context.Context, issuer 
 
 // LoginWithResponse Log a browser in, for the broker’s own pages
 //
-// Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+// Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21027,7 +20659,7 @@ func (c *ClientWithResponses) LoginWithResponse(ctx context.Context, reqEditors 
 
 // LogoutWithResponse Remove the login cookie from the browser
 //
-// Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+// Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21100,9 +20732,9 @@ func (c *ClientWithResponses) GetOwnedWorkWithResponse(ctx context.Context, owne
 	return ParseGetOwnedWorkResponse(rsp)
 }
 
-// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to a key
+// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to an API key
 //
-// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21115,9 +20747,9 @@ func (c *ClientWithResponses) TransferOwnedWorkWithBodyWithResponse(ctx context.
 	return ParseTransferOwnedWorkResponse(rsp)
 }
 
-// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to a key
+// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to an API key
 //
-// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21132,7 +20764,7 @@ func (c *ClientWithResponses) TransferOwnedWorkWithResponse(ctx context.Context,
 
 // CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
-// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21147,7 +20779,7 @@ func (c *ClientWithResponses) CreateTicketWithBodyWithResponse(ctx context.Conte
 
 // CreateTicketWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
-// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21162,7 +20794,7 @@ func (c *ClientWithResponses) CreateTicketWithResponse(ctx context.Context, body
 
 // CreateTokenWithBodyWithResponse Create a short-lived token for a browser or an end user
 //
-// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21177,7 +20809,7 @@ func (c *ClientWithResponses) CreateTokenWithBodyWithResponse(ctx context.Contex
 
 // CreateTokenWithResponse Create a short-lived token for a browser or an end user
 //
-// A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+// An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21235,34 +20867,34 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic To
 	return ParseGetTopicResponse(rsp)
 }
 
-// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
+// UpdateTopicWithBodyWithResponse Change a topic’s settings or add partitions
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
-	rsp, err := c.AlterTopicWithBody(ctx, topic, params, contentType, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+func (c *ClientWithResponses) UpdateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *UpdateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateTopicResponse, error) {
+	rsp, err := c.UpdateTopicWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterTopicResponse(rsp)
+	return ParseUpdateTopicResponse(rsp)
 }
 
-// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
+// UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
-	rsp, err := c.AlterTopicWithApplicationMergePatchPlusJSONBody(ctx, topic, params, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
+func (c *ClientWithResponses) UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateTopicResponse, error) {
+	rsp, err := c.UpdateTopicWithApplicationMergePatchPlusJSONBody(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterTopicResponse(rsp)
+	return ParseUpdateTopicResponse(rsp)
 }
 
 // CreateTopicWithBodyWithResponse Create a topic
@@ -21370,21 +21002,6 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 	return ParseFollowEventsResponse(rsp)
 }
 
-// ListTopicGroupsWithResponse List the consumer groups of a topic
-//
-// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-func (c *ClientWithResponses) ListTopicGroupsWithResponse(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error) {
-	rsp, err := c.ListTopicGroups(ctx, topic, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListTopicGroupsResponse(rsp)
-}
-
 // DeleteGroupWithResponse Delete a consumer group and its positions
 //
 // The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
@@ -21415,34 +21032,34 @@ func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, topic To
 	return ParseGetGroupResponse(rsp)
 }
 
-// AlterGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
+// UpdateGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *ClientWithResponses) AlterGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
-	rsp, err := c.AlterGroupWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+func (c *ClientWithResponses) UpdateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error) {
+	rsp, err := c.UpdateGroupWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterGroupResponse(rsp)
+	return ParseUpdateGroupResponse(rsp)
 }
 
-// AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
+// UpdateGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
 //
 // A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
-	rsp, err := c.AlterGroupWithApplicationMergePatchPlusJSONBody(ctx, topic, group, params, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
+func (c *ClientWithResponses) UpdateGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error) {
+	rsp, err := c.UpdateGroupWithApplicationMergePatchPlusJSONBody(ctx, topic, group, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseAlterGroupResponse(rsp)
+	return ParseUpdateGroupResponse(rsp)
 }
 
 // CreateGroupWithBodyWithResponse Create a consumer group
@@ -21475,7 +21092,7 @@ func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic
 	return ParseCreateGroupResponse(rsp)
 }
 
-// ListGroupErrorsWithResponse Count the running, waiting or parked records by their last error
+// ListGroupErrorsWithResponse Count the running, delayed or parked records by their last error
 //
 // Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
@@ -21535,9 +21152,9 @@ func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic T
 	return ParseFetchNextResponse(rsp)
 }
 
-// ListGroupRecordsWithResponse List the records that are running, waiting or parked
+// ListGroupRecordsWithResponse List the records that are running, delayed or parked
 //
-// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+// Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21895,34 +21512,34 @@ func (c *ClientWithResponses) GetScheduleWithResponse(ctx context.Context, topic
 	return ParseGetScheduleResponse(rsp)
 }
 
-// MoveScheduleWithBodyWithResponse Change when a schedule is due
+// UpdateScheduleWithBodyWithResponse Change when a schedule is due
 //
 // It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-func (c *ClientWithResponses) MoveScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error) {
-	rsp, err := c.MoveScheduleWithBody(ctx, topic, schedule, contentType, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+func (c *ClientWithResponses) UpdateScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateScheduleResponse, error) {
+	rsp, err := c.UpdateScheduleWithBody(ctx, topic, schedule, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseMoveScheduleResponse(rsp)
+	return ParseUpdateScheduleResponse(rsp)
 }
 
-// MoveScheduleWithResponse Change when a schedule is due
+// UpdateScheduleWithResponse Change when a schedule is due
 //
 // It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
-func (c *ClientWithResponses) MoveScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error) {
-	rsp, err := c.MoveSchedule(ctx, topic, schedule, body, reqEditors...)
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `UpdateSchedule` operationId).
+func (c *ClientWithResponses) UpdateScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body UpdateScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateScheduleResponse, error) {
+	rsp, err := c.UpdateSchedule(ctx, topic, schedule, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseMoveScheduleResponse(rsp)
+	return ParseUpdateScheduleResponse(rsp)
 }
 
 // PutScheduleWithBodyWithResponse Create or replace a named schedule
@@ -22043,21 +21660,6 @@ func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, 
 		return nil, err
 	}
 	return ParsePutValueResponse(rsp)
-}
-
-// ListTopicWebhooksWithResponse List the webhooks of a topic
-//
-// Sorted by name. Needs `manage:{topic}`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
-func (c *ClientWithResponses) ListTopicWebhooksWithResponse(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*ListTopicWebhooksResponse, error) {
-	rsp, err := c.ListTopicWebhooks(ctx, topic, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListTopicWebhooksResponse(rsp)
 }
 
 // DeleteWebhookWithResponse Delete a webhook and its consumer group
@@ -22225,7 +21827,7 @@ func (c *ClientWithResponses) AbortTransactionWithResponse(ctx context.Context, 
 	return ParseAbortTransactionResponse(rsp)
 }
 
-// ListWebhooksWithResponse List the webhooks of all topics
+// ListWebhooksWithResponse List the webhooks
 //
 // Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
 //
@@ -22413,15 +22015,15 @@ func ParseGetApiKeyResponse(rsp *http.Response) (*GetApiKeyResponse, error) {
 	return response, nil
 }
 
-// ParseAlterApiKeyResponse parses an HTTP response from a AlterApiKeyWithResponse call
-func ParseAlterApiKeyResponse(rsp *http.Response) (*AlterApiKeyResponse, error) {
+// ParseUpdateApiKeyResponse parses an HTTP response from a UpdateApiKeyWithResponse call
+func ParseUpdateApiKeyResponse(rsp *http.Response) (*UpdateApiKeyResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &AlterApiKeyResponse{
+	response := &UpdateApiKeyResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -22445,7 +22047,7 @@ func ParseAlterApiKeyResponse(rsp *http.Response) (*AlterApiKeyResponse, error) 
 
 	switch {
 	case rsp.StatusCode == 200:
-		var headers AlterApiKeyResponse200Headers
+		var headers UpdateApiKeyResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -22712,15 +22314,15 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	return response, nil
 }
 
-// ParseAlterClusterResponse parses an HTTP response from a AlterClusterWithResponse call
-func ParseAlterClusterResponse(rsp *http.Response) (*AlterClusterResponse, error) {
+// ParseUpdateClusterResponse parses an HTTP response from a UpdateClusterWithResponse call
+func ParseUpdateClusterResponse(rsp *http.Response) (*UpdateClusterResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &AlterClusterResponse{
+	response := &UpdateClusterResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -23517,15 +23119,15 @@ func ParseGetTopicResponse(rsp *http.Response) (*GetTopicResponse, error) {
 	return response, nil
 }
 
-// ParseAlterTopicResponse parses an HTTP response from a AlterTopicWithResponse call
-func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
+// ParseUpdateTopicResponse parses an HTTP response from a UpdateTopicWithResponse call
+func ParseUpdateTopicResponse(rsp *http.Response) (*UpdateTopicResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &AlterTopicResponse{
+	response := &UpdateTopicResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -23549,7 +23151,7 @@ func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
 
 	switch {
 	case rsp.StatusCode == 200:
-		var headers AlterTopicResponse200Headers
+		var headers UpdateTopicResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23811,39 +23413,6 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 	return response, nil
 }
 
-// ParseListTopicGroupsResponse parses an HTTP response from a ListTopicGroupsWithResponse call
-func ParseListTopicGroupsResponse(rsp *http.Response) (*ListTopicGroupsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListTopicGroupsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest GroupList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseDeleteGroupResponse parses an HTTP response from a DeleteGroupWithResponse call
 func ParseDeleteGroupResponse(rsp *http.Response) (*DeleteGroupResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -23919,15 +23488,15 @@ func ParseGetGroupResponse(rsp *http.Response) (*GetGroupResponse, error) {
 	return response, nil
 }
 
-// ParseAlterGroupResponse parses an HTTP response from a AlterGroupWithResponse call
-func ParseAlterGroupResponse(rsp *http.Response) (*AlterGroupResponse, error) {
+// ParseUpdateGroupResponse parses an HTTP response from a UpdateGroupWithResponse call
+func ParseUpdateGroupResponse(rsp *http.Response) (*UpdateGroupResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &AlterGroupResponse{
+	response := &UpdateGroupResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -23951,7 +23520,7 @@ func ParseAlterGroupResponse(rsp *http.Response) (*AlterGroupResponse, error) {
 
 	switch {
 	case rsp.StatusCode == 200:
-		var headers AlterGroupResponse200Headers
+		var headers UpdateGroupResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -25261,15 +24830,15 @@ func ParseGetScheduleResponse(rsp *http.Response) (*GetScheduleResponse, error) 
 	return response, nil
 }
 
-// ParseMoveScheduleResponse parses an HTTP response from a MoveScheduleWithResponse call
-func ParseMoveScheduleResponse(rsp *http.Response) (*MoveScheduleResponse, error) {
+// ParseUpdateScheduleResponse parses an HTTP response from a UpdateScheduleWithResponse call
+func ParseUpdateScheduleResponse(rsp *http.Response) (*UpdateScheduleResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &MoveScheduleResponse{
+	response := &UpdateScheduleResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -25735,39 +25304,6 @@ func ParsePutValueResponse(rsp *http.Response) (*PutValueResponse, error) {
 			headers.Location = value
 		}
 		response.Headers307 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseListTopicWebhooksResponse parses an HTTP response from a ListTopicWebhooksWithResponse call
-func ParseListTopicWebhooksResponse(rsp *http.Response) (*ListTopicWebhooksResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListTopicWebhooksResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest WebhookList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
 	}
 
 	return response, nil

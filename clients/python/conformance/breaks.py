@@ -24,7 +24,7 @@ async def resume(client: SynodClient) -> None:
             same(receipt.offset, index)
     same(reading.result(), [(index, index) for index in range(COUNT)])
     end = await client.get(f"/v1/topics/{TOPIC}/partitions/0/offsets?consistency=linearizable")
-    same(end["latest"], COUNT)
+    same(end["highWatermark"], COUNT)
 
 
 async def _read(client: SynodClient) -> list[tuple[int, int]]:

@@ -29,9 +29,9 @@ async function resume(urls: readonly string[]): Promise<void> {
     Array.from({ length: COUNT }, (_, index) => [index, index]),
   )
   const end = (await client.get(`/v1/topics/${TOPIC}/partitions/0/offsets?consistency=linearizable`)) as {
-    latest: number
+    highWatermark: number
   }
-  assert.equal(end.latest, COUNT, 'nothing is stored twice')
+  assert.equal(end.highWatermark, COUNT, 'nothing is stored twice')
 }
 
 async function read(client: ReturnType<typeof createSynodClient>): Promise<readonly SynodRecord[]> {

@@ -68,7 +68,7 @@ export class Access {
     return this.#ask !== undefined
   }
 
-  /** The key or token to send. Rejects with NoResponse, or with the error of an `apiKey` function. */
+  /** The API key or token to send. Rejects with NoResponse, or with the error of an `apiKey` function. */
   async credential(): Promise<string | undefined> {
     const key = this.#apiKey?.()
     if (key !== undefined) return checked(key)

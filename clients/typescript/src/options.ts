@@ -110,7 +110,7 @@ export interface StreamOptions extends ReadOptions, Selection {
 }
 
 export interface TokenSpec {
-  /** A subset of the key's grants, such as `read:orders`. Default: all of them. */
+  /** A subset of the API key's grants, such as `read:orders`. Default: all of them. */
   readonly grants?: readonly string[] | undefined
   /** Names the token's user in the audit log. */
   readonly subject?: string | undefined

@@ -23,7 +23,7 @@ const CARDS = [
   [
     '/docs/production',
     'Go to production',
-    'One page leads from your laptop to three machines with TLS and keys.',
+    'One page leads from your laptop to three machines with TLS and API keys.',
   ],
 ] as const
 

@@ -68,7 +68,7 @@ export class AdminRequest {
   /** Alters a topic. `changeOf` runs again if another request changes the topic first. */
   alterTopic(name: string, changeOf: (topic: Topic) => TopicChange): Promise<void> {
     const { topics } = this.#caller.ports
-    return this.#run(ofTopic('alterTopic', name), async (by, note) => {
+    return this.#run(ofTopic('updateTopic', name), async (by, note) => {
       rejectInternalTopic(name)
       for (let attempt = 1; ; attempt++) {
         const topic = await this.topic(name)

@@ -86,7 +86,7 @@ export function checkRecordable(value: unknown): void {
   const text = JSON.stringify(value)
   if (redact(text) === text) return
   throw invalidParameter(
-    'A name or a field looks like a key, a token or a JWT.',
+    'A name or a field looks like an API key, a token or a JWT.',
     'Choose another one, because the audit log would hide it. If it is a real credential, consider revoking it.',
   )
 }

@@ -185,7 +185,7 @@ export class Caller implements Arrival {
     const isSame = before.id === identified.id && subjectOf(before) === subjectOf(identified)
     if (before.id !== ANONYMOUS && !isSame)
       throw new SynodError('forbidden', `The session belongs to '${before.name}', and cannot change hands.`, {
-        hint: 'Renew it with credentials of the same key and subject, or open another session.',
+        hint: 'Renew it with credentials of the same API key and subject, or open another session.',
       })
     this.become(this.ports.access.resolve(identified.identity), { rule: 'known' })
   }

@@ -99,10 +99,10 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   const owner = keyOwner(keyId)
   const rights = access.key(keyId) && access.rightsOf(owner)
   if (rights === undefined)
-    throw new SynodError('not-found', `There is no key ${keyId}.`, {
-      hint: 'List the keys with GET /v1/api-keys.',
+    throw new SynodError('not-found', `There is no API key ${keyId}.`, {
+      hint: 'List the API keys with GET /v1/api-keys.',
     })
-  if (typeof rights === 'string') throw invalidField(rights, 'Choose another key.')
+  if (typeof rights === 'string') throw invalidField(rights, 'Choose another API key.')
   const work = await ownedWork(caller, group)
   if (work.isIncomplete)
     throw new SynodError('no-quorum', `Not all shards said what ${group} owns, so nothing was transferred.`)
@@ -114,8 +114,8 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   ])
   if (missing.size > 0)
     throw invalidField(
-      `The key ${keyId} lacks ${[...missing].slice(0, 10).join(', ')}, so it cannot take over this work.`,
-      'Give it these grants, or choose another key. Nothing was transferred.',
+      `The API key ${keyId} lacks ${[...missing].slice(0, 10).join(', ')}, so it cannot take over this work.`,
+      'Give it these grants, or choose another API key. Nothing was transferred.',
     )
   caller.authorizeAgain({ rule: 'admin' })
   if (work.webhooks.length > 0) await webhooks.transfer(group, owner, authorOf(caller.principal))

@@ -19,15 +19,15 @@ export function alsoSkipped(
   { before, after, records }: Readonly<Record<'before' | 'after' | 'records', number>>,
   partition: {
     nextOffset: number
-    leased: number
-    waiting: number
+    running: number
+    delayed: number
     lag?: number | undefined
     highWatermark?: number | undefined
   },
 ): number {
-  const { nextOffset, leased, waiting, lag = 0, highWatermark = nextOffset } = partition
+  const { nextOffset, running, delayed, lag = 0, highWatermark = nextOffset } = partition
   const heldByKey = records - (after - before)
-  if (heldByKey === 0) return waiting
+  if (heldByKey === 0) return delayed
   const unread = highWatermark - nextOffset
-  return Math.max(0, Math.min(waiting, lag - unread - leased - heldByKey))
+  return Math.max(0, Math.min(delayed, lag - unread - running - heldByKey))
 }

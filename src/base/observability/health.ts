@@ -109,7 +109,7 @@ export const CONDITIONS = {
   'pool-full': {
     level: 'warning',
     advice:
-      'Limit or revoke that caller (`synod api-key show ID` names a key). If it is honest, raise `memory`.',
+      'Limit or revoke that caller (`synod api-key show ID` names an API key). If it is honest, raise `memory`.',
     ended: 'No caller has exceeded its share of a pool for a minute.',
     logsEachMessage: true,
   },

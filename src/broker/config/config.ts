@@ -207,7 +207,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   for (const [name, host] of Object.entries(clientHosts)) {
     if (host === undefined || isLoopback(host) || secrets.length > 0 || settings.insecure) continue
     report(
-      `${name}.host ${host} is open to other machines, so the broker needs a key, and only the cluster secret can create the first one: set clusterSecretFile.`,
+      `${name}.host ${host} is open to other machines, so the broker needs an API key, and only the cluster secret can create the first one: set clusterSecretFile.`,
     )
   }
   if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {

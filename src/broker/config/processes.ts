@@ -63,7 +63,7 @@ function leftOver(config: BrokerConfig, indexes: readonly number[]): SynodError 
     'invalid-config',
     `With processes ${config.processes}, the data in ${folders} would be left without a broker.`,
     {
-      hint: `Start with processes ${indexes.at(-1)! + 1}. To run fewer, then move the data away with \`synod broker remove ID --wait\`, and delete the folder of each broker that \`synod broker list\` no longer shows.`,
+      hint: `Start with processes ${indexes.at(-1)! + 1}. To run fewer, then move the data away with \`synod broker remove ID\`, and delete the folder of each broker that \`synod broker list\` no longer shows.`,
     },
   )
 }

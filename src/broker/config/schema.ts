@@ -95,7 +95,7 @@ export const SCHEMA = z.strictObject({
       host: host.default('127.0.0.1').describe('Address to listen on for probes and /metrics.'),
       port: port
         .optional()
-        .describe('Port for probes and /metrics, in plain HTTP and without a key. Default: none.'),
+        .describe('Port for probes and /metrics, in plain HTTP and without an API key. Default: none.'),
     })
     .prefault({}),
   kafka: z
@@ -306,7 +306,9 @@ export const SCHEMA = z.strictObject({
   insecure: z
     .boolean()
     .default(false)
-    .describe('Let other machines use this broker without credentials, as long as the cluster has no key.'),
+    .describe(
+      'Let other machines use this broker without credentials, as long as the cluster has no API key.',
+    ),
   insecurePlaintext: z
     .boolean()
     .default(false)

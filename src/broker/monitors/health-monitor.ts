@@ -61,7 +61,7 @@ export class HealthMonitor {
       'no-controller',
       router.reachesLeader(CONTROLLER_GROUP)
         ? undefined
-        : 'This broker reaches no controller, so it cannot change topics, keys or brokers.',
+        : 'This broker reaches no controller, so it cannot change topics, API keys or brokers.',
       { holdMs: HOLD_MS },
     )
     const { withoutLeader, belowMinInSync, underReplicated } = partitionHealth(this.#node)

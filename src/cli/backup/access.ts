@@ -22,7 +22,7 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
   } catch (error) {
     throw withHint(error, {
       forbidden:
-        'A backup of the whole cluster needs the grant admin, or --config. With --topics, it has no keys.',
+        'A backup of the whole cluster needs the grant admin, or --config. With --topics, it has no API keys.',
     })
   }
 }
@@ -66,7 +66,7 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
   if (restored.issuers.length > 0 || restored.keys.some(({ hash }) => hash !== undefined))
     job.reporter.warn(
       'The cluster was open to all callers. From now on, each needs an API key or a token. ' +
-        'Restored webhooks, and schedules that belong to no key, wait until you put them again or run: synod api-key take-over KEY anonymous',
+        'Restored webhooks, and schedules that belong to no API key, wait until you put them again or run: synod api-key take-over KEY anonymous',
     )
   return restored
 }

@@ -15,7 +15,7 @@ export async function saveWorkers(job: SavingJob, topic: string): Promise<SavedW
   const { api } = job.cluster
   const path = { topic }
   const webhooks = await savePages(job, async (query) => {
-    const page = await dataOf(api.GET('/v1/topics/{topic}/webhooks', { params: { path, query } }))
+    const page = await dataOf(api.GET('/v1/webhooks', { params: { query: { topic, ...query } } }))
     const items = page.items.map(({ name, url, headerNames, selection, problem }) => ({
       name,
       url,

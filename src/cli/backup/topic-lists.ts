@@ -106,7 +106,7 @@ async function putSchedule(
     .PUT('/v1/topics/{topic}/schedules/{schedule}', { params, body })
     .catch((error: unknown) => {
       throw withHint(error, {
-        forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
+        forbidden: `Its schedules need the grant produce:${topic}. Use another API key, or add --no-schedules.`,
         'too-many-schedules': 'Cancel other schedules, or add --no-schedules.',
       })
     })

@@ -6,7 +6,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 
 /** The credentials that this process sends to brokers, and the certificates that it trusts. Both are read on demand. Errors: `usage`. */
 export interface ClientCredentials {
-  /** The key or token for the next request. */
+  /** The API key or token for the next request. */
   readonly key: () => string | undefined
   /** The TLS options for connections to brokers, or undefined to use Node's defaults. */
   readonly tls: () => ConnectionOptions | undefined

@@ -132,12 +132,14 @@ export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: str
   const topic = await countedTopic(cluster, name)
   const [records, groups, schedules] = await Promise.all([
     recordsText(cluster, topic, { kind: 'topic' }),
-    dataOf(cluster.api.GET(`${TOPIC}/groups`, { params })).catch(() => undefined),
+    dataOf(cluster.api.GET('/v1/groups', { params: { query: { topic: name } } })).catch(() => undefined),
     dataOf(cluster.api.GET(`${TOPIC}/schedules`, { params: { ...params, query: { limit: 1 } } })).catch(
       () => undefined,
     ),
   ])
-  const webhooks = await dataOf(cluster.api.GET(`${TOPIC}/webhooks`, { params })).catch(() => undefined)
+  const webhooks = await dataOf(
+    cluster.api.GET('/v1/webhooks', { params: { query: { topic: name } } }),
+  ).catch(() => undefined)
   const groupsOfUsers = groups && {
     ...groups,
     items: groups.items.filter((group) => !isWebhookGroup(group.name)),

@@ -92,7 +92,7 @@ function hintOf({ code, status, scope, hint, cursor, retryAfterMs = 1_000 }: Pro
   if (code === 'key-required') return 'Give each record a key, as with `synod produce --key`.'
   if (code === 'token-expired') return 'Put a new token into SYNOD_API_KEY or SYNOD_API_KEY_FILE.'
   if (code === 'unauthenticated' && hint.includes('Authorization'))
-    return 'Set SYNOD_API_KEY to a key, or SYNOD_API_KEY_FILE to a file that holds one. `synod api-key create` creates keys.'
+    return 'Set SYNOD_API_KEY to an API key, or SYNOD_API_KEY_FILE to a file that holds one. `synod api-key create` creates keys.'
   return hint
 }
 

@@ -35,7 +35,7 @@ export function addBroker(program: Command, output: Output): void {
       .description('move all replicas off a broker and keep it in the cluster')
       .argument('<broker>', 'broker id', parseWhole)
       .option('--undo', 'allow replicas on a drained broker again')
-      .option('--wait', 'wait until the broker is empty'),
+      .option('--no-wait', 'only start the operation'),
   ).action((id: number, options: WaitOptions & { undo?: boolean }) => drain(id, options, output))
   withAdminOptions(
     broker
@@ -43,7 +43,7 @@ export function addBroker(program: Command, output: Output): void {
       .description('move all replicas off a broker and remove it from the cluster')
       .argument('<broker>', 'broker id', parseWhole)
       .option('--force', 'the broker is permanently lost: rebuild its replicas from the other copies')
-      .option('--wait', 'wait until the broker is removed'),
+      .option('--no-wait', 'only start the operation'),
   ).action((id: number, options: WaitOptions & { force?: boolean }) => remove(id, options, output))
 }
 

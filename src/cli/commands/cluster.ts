@@ -49,7 +49,7 @@ export function addCluster(program: Command, output: Output): void {
   withAdminFlags(command.command('rebalance'))
     .description('spread replicas and leaders evenly, for example over a new broker')
     .option('--dry-run', 'only show what would move')
-    .option('--wait', 'wait until all replicas have moved')
+    .option('--no-wait', 'only start the operation')
     .action((own: { dryRun?: boolean; wait?: boolean }) => rebalance({ ...own, ...options() }, output))
   withRecoveryOptions(withAdminFlags(command.command('recover')))
     .description('recover the partitions whose majority is permanently lost; by default, only show them')
@@ -137,7 +137,7 @@ export function recoveryText(recovery: Schemas['Recovery'], confirm: string): st
   const lines = [lost.length === 0 ? 'No broker is lost.' : `Lost brokers: ${lost.join(', ')}`]
   const rows = partitions.map((each) => rowOf(`${each.topic}/${each.partition}`, each, recordsAtRisk(each)))
   if (metadata !== undefined)
-    rows.unshift(rowOf('the metadata', metadata, 'the latest changes of topics and keys'))
+    rows.unshift(rowOf('the metadata', metadata, 'the latest changes of topics and API keys'))
   if (rows.length === 0) {
     lines.push('The metadata and all partitions have a majority. No recovery is needed.')
     if (lost.length > 0)

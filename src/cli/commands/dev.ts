@@ -48,7 +48,7 @@ export function addDev(program: Command, output: Output): void {
     )
     .option(
       '--host <host>',
-      'address to listen on for clients; beyond loopback, they need a key',
+      'address to listen on for clients; beyond loopback, they need an API key',
       '127.0.0.1',
     )
     .option('--data <folder>', 'data folder of the cluster', './data')

@@ -15,7 +15,7 @@ const RETRY_MS = 60_000
 
 export function addKubernetes(program: Command, output: Output): void {
   const kubernetes = program
-    .command('kubernetes')
+    .command('kubernetes', { hidden: true })
     .description('the steps that the Helm chart runs in its pods')
   withAdminOptions(
     kubernetes

@@ -64,7 +64,7 @@ export function asAdministrator(
   )
   if (exposed !== undefined)
     throw new CommandError(EXIT.usage, `The cluster secret is not used over plain HTTP to ${exposed}.`, {
-      hint: 'Run the command on that broker’s machine, or use a key.',
+      hint: 'Run the command on that broker’s machine, or use an API key.',
     })
   return new ClusterClient(urls, { key: () => clusterSecretToken(secret), tls })
 }

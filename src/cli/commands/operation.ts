@@ -104,7 +104,7 @@ function erasedText({ state, keyCount = 0, recordCount }: Operation): string {
 }
 
 /**
- * Prints a started operation or, with --wait, its result. Exit codes: `refused` if the operation failed or was
+ * Prints the result of an operation or, with --no-wait, its start. Exit codes: `refused` if the operation failed or was
  * cancelled, `unavailable` if the brokers stop responding.
  */
 export async function waitFor(operation: Operation, options: WaitOptions, output: Output): Promise<void> {

@@ -31,7 +31,7 @@ export function addPartition(program: Command, output: Output): void {
   )
     .option('--leader <broker>', 'id of the new leader', parseWhole)
     .option('--replicas <brokers>', 'ids of the new replicas, preferred leader first: 1,2,4', brokers)
-    .option('--wait', 'with --replicas: wait until the move is complete')
+    .option('--no-wait', 'only start the operation')
     .action((topic: string, number: number, options: MoveOptions) => move(topic, number, options, output))
 
   withAdminOptions(

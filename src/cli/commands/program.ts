@@ -128,7 +128,7 @@ export async function buildProgram(args: readonly string[], output: Output): Pro
     .exitOverride()
   for (const [name, { summary, load }] of Object.entries(COMMANDS)) {
     if (name === asked || asked === 'completion') (await load())(program, output)
-    else program.command(name).description(summary)
+    else program.command(name, { hidden: name === 'kubernetes' }).description(summary)
   }
   return program
 }

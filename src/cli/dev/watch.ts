@@ -56,7 +56,7 @@ export function watchCluster(
     if (after === undefined) return
     if (after === 'refused') {
       watch.stop()
-      return options.onChange('the cluster asks for a key, so changes of leaders are not shown here')
+      return options.onChange('the cluster asks for an API key, so changes of leaders are not shown here')
     }
     if (before !== undefined) changesBetween(before, after).forEach(options.onChange)
     before = after

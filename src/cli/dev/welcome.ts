@@ -122,11 +122,11 @@ function keyLines(access: DevAccess, folder: string): string[] {
   if (access === 'open') return []
   if (access === 'admin-key')
     return [
-      'This cluster asks for a key. Load the administrator’s:',
+      'This cluster asks for an API key. Load the administrator’s:',
       outColors.cyan(sh`  export SYNOD_API_KEY=$(cat ${adminKeyPath(folder)})`),
     ]
   return [
-    'This cluster has keys, so it asks for one. Set SYNOD_API_KEY to yours, or create another:',
+    'This cluster has API keys, so it asks for one. Set SYNOD_API_KEY to yours, or create another:',
     outColors.cyan(sh`  export SYNOD_API_KEY=$(npx synod api-key create dev --grant admin --data ${folder})`),
   ]
 }

@@ -130,19 +130,19 @@ const WITH_SECRET = 'or run the command with --config on a broker’s machine.'
 
 /** Checks that the user has the grant `observe`, which the checks of the cluster need. */
 export function checkCaller({ principal, name, grants, isOpen }: Schemas['Caller']): Finding {
-  if (isOpen) return ok('access', 'The cluster is open: it has no keys and asks for none.')
+  if (isOpen) return ok('access', 'The cluster is open: it has no API keys and asks for none.')
   if (principal === ANONYMOUS)
     return problem(
       'access',
-      'The cluster asks for a key, so it cannot be checked.',
-      `Set SYNOD_API_KEY to a key with the grant observe, ${WITH_SECRET}`,
+      'The cluster asks for an API key, so it cannot be checked.',
+      `Set SYNOD_API_KEY to an API key with the grant observe, ${WITH_SECRET}`,
     )
   const who = principal === CLUSTER_SECRET ? 'the cluster secret' : `'${name}'`
   if (may(grants, 'observe')) return ok('access', `The cluster asks for credentials, and accepts ${who}.`)
   return problem(
     'access',
     `The cluster cannot be checked, because ${who} lacks the grant observe.`,
-    `Use a key with that grant, ${WITH_SECRET}`,
+    `Use an API key with that grant, ${WITH_SECRET}`,
   )
 }
 
@@ -153,7 +153,7 @@ export function checkStrayKeys(sources: Readonly<Record<string, string | undefin
     if (id === undefined) return []
     return warning(
       'settings',
-      `${origin} contains the secret of the key ${id}, although a broker needs no key.`,
+      `${origin} contains the secret of the API key ${id}, although a broker needs no key.`,
       sh`Remove it. If others could read it, run: synod api-key revoke ${id}`,
     )
   })

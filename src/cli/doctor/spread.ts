@@ -28,5 +28,5 @@ export function checkSpread(
   )
   if (crowded.length === 0) return []
   const sentence = `${crowded.length} of ${partitions.length} partitions have several replicas on one machine: ${examples(crowded)}.`
-  return [warning('topics', sentence, 'Spread them: synod cluster rebalance --wait')]
+  return [warning('topics', sentence, 'Spread them: synod cluster rebalance')]
 }

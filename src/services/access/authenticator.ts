@@ -68,7 +68,7 @@ const BEARER = /^bearer +/i
 /** Recognizes a JWT by its start: the `{` of its JSON header, in base64url. */
 const JWT_START = /^e[w-z]/
 const FIRST_KEY =
-  'Create the first key on a broker’s machine: synod api-key create ops --grant admin --config broker.yaml'
+  'Create the first API key on a broker’s machine: synod api-key create ops --grant admin --config broker.yaml'
 const WHY_CLOSED = {
   none: `The cluster is closed, because other machines can reach it. ${FIRST_KEY}`,
   local: `The cluster is open only to its own machine, but a proxy forwarded this request. ${FIRST_KEY}`,
@@ -108,7 +108,7 @@ export class Authenticator {
         ? verified.then((each) => this.resolve(each))
         : this.resolve(verified)
     }
-    throw new SynodError('unauthenticated', 'The credentials are not a key, a token or a JWT.', {
+    throw new SynodError('unauthenticated', 'The credentials are not an API key, a token or a JWT.', {
       hint: anonymous.whyClosed,
     })
   }
@@ -181,7 +181,7 @@ export class Authenticator {
       'invalid-config',
       'These credentials have too many grants or claims to fit into a cookie.',
       {
-        hint: 'Log in with a key, or use fewer grants, for example one with a prefix: read:orders-*.',
+        hint: 'Log in with an API key, or use fewer grants, for example one with a prefix: read:orders-*.',
       },
     )
   }
@@ -200,8 +200,8 @@ export class Authenticator {
     const key = this.#options.credentials().key(scram.keyId)
     if (isScramProven(key?.scram, scram)) return this.#ofKey(key!)
     throw new UnknownCredentials(
-      'The user name and the password do not belong to a key of this cluster.',
-      'The password is the key, and the user name is its id: the 12 characters after synod_key_.',
+      'The user name and the password do not belong to an API key of this cluster.',
+      'The password is the API key, and the user name is its id: the 12 characters after synod_key_.',
     )
   }
 
@@ -240,7 +240,7 @@ export class Authenticator {
     if (typeof certificate === 'object')
       return this.#ofIssued({ kind: 'certificate', issuerName: issuer.name, ...certificate }, certificate)
     throw new SynodError('unauthenticated', `The client certificate is not valid: ${certificate}.`, {
-      hint: 'Use a current certificate of a CA in the broker’s public.tls.clientCaFile, or send a key.',
+      hint: 'Use a current certificate of a CA in the broker’s public.tls.clientCaFile, or send an API key.',
     })
   }
 
@@ -283,16 +283,16 @@ export class Authenticator {
     const key = this.#options.credentials().keyByHash(hashKey(text))
     if (key !== undefined) return key
     if (isWellFormedKey(text))
-      throw new UnknownCredentials('The key was revoked, or belongs to another cluster.')
-    throw new SynodError('unauthenticated', 'The key is incomplete or mistyped.', {
-      hint: 'Copy it again. A key has 72 characters.',
+      throw new UnknownCredentials('The API key was revoked, or belongs to another cluster.')
+    throw new SynodError('unauthenticated', 'The API key is incomplete or mistyped.', {
+      hint: 'Copy it again. An API key has 72 characters.',
     })
   }
 
   #existingKey(id: string): Key {
     const key = this.#options.credentials().key(id)
     if (key !== undefined) return key
-    throw new UnknownCredentials(`The key ${id} was revoked.`)
+    throw new UnknownCredentials(`The API key ${id} was revoked.`)
   }
 
   #ofKey(key: Key): Principal {
@@ -300,7 +300,7 @@ export class Authenticator {
     if (expiresAtMs !== undefined && expiresAtMs <= this.#options.wallMs())
       throw new SynodError(
         'unauthenticated',
-        `The key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
+        `The API key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
         {
           hint: sh`An administrator can extend it: synod api-key set ${id} --expires 90d`,
         },
@@ -333,7 +333,7 @@ export class Authenticator {
     if (claims.kind !== 'cluster-secret') return claims
     if (!caller.isPrivate)
       throw new SynodError('unauthenticated', 'The cluster secret is accepted only over TLS, or locally.', {
-        hint: 'Run the command on the broker’s machine, or use a key.',
+        hint: 'Run the command on the broker’s machine, or use an API key.',
       })
     if (claims.expiresAtMs > this.#options.wallMs() + SECRET_TOKEN_MS_MAX)
       throw new SynodError('unauthenticated', 'A token of the cluster secret may last one minute at most.', {

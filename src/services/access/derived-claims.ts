@@ -23,8 +23,8 @@ export function tokenClaims(principal: Principal, spec: TokenSpec, nowMs: number
     return { kind: 'token', keyId: identity.keyId, subject, grants, expiresAtMs }
   }
   if (!('isLogin' in identity) || identity.isLogin !== true)
-    throw new SynodError('forbidden', 'Only a key or a login can create tokens.', {
-      hint: 'Send a key in the Authorization header. `synod api-key create` creates one.',
+    throw new SynodError('forbidden', 'Only an API key or a login can create tokens.', {
+      hint: 'Send an API key in the Authorization header. `synod api-key create` creates one.',
     })
   if (subject !== undefined && subject !== identity.subject)
     throw new SynodError('forbidden', 'A login cannot create a token for another subject.', {
@@ -44,7 +44,7 @@ export function loginClaims(principal: Principal, issuers: readonly Issuer[], no
     const rules = issuers.find(({ name }) => name === identity.issuerName)?.rules ?? []
     return { ...identity, claims: {}, matched: neededValues(identity, rules), ...login }
   }
-  throw new SynodError('forbidden', 'A login needs a key, a token or a JWT.', {
+  throw new SynodError('forbidden', 'A login needs an API key, a token or a JWT.', {
     hint: 'Send one in the Authorization header.',
   })
 }

@@ -56,7 +56,7 @@ export function ownerOf(principal: Principal, issuers: readonly Issuer[]): Owner
   throw new SynodError(
     'invalid-config',
     'These credentials have too many grants or claims to own a transaction, a schedule or a webhook.',
-    { hint: 'Use a key, or fewer grants, for example one with a prefix: produce:orders-*.' },
+    { hint: 'Use an API key, or fewer grants, for example one with a prefix: produce:orders-*.' },
   )
 }
 

@@ -9,7 +9,7 @@ export const CLUSTER_SECRET = 'cluster-secret'
 
 /** The credentials are well formed, but their key or issuer is not in this broker's metadata. */
 export class UnknownCredentials extends SynodError {
-  constructor(detail: string, hint = 'Ask an administrator for a new key.') {
+  constructor(detail: string, hint = 'Ask an administrator for a new API key.') {
     super('unauthenticated', detail, { hint })
   }
 }

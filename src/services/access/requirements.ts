@@ -147,7 +147,7 @@ function isNarrowedToken({ identity }: Principal): boolean {
 function rulesHint(principal: Principal): string | undefined {
   const { issuer, grants } = principal
   if (isNarrowedToken(principal))
-    return 'A token has only the grants that it was created with. Create another one, from a key that has the grant.'
+    return 'A token has only the grants that it was created with. Create another one, from an API key that has the grant.'
   if (issuer === undefined) return undefined
   const what = grants.length === 0 ? 'any grant' : 'this'
   return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: ${sh`synod issuer show ${issuer.name}`}`

@@ -13,12 +13,14 @@ import { test } from '../../support/runner/tiers.ts'
 import { wholeDocument } from '../http/support/document-check.ts'
 
 const OPERATIONS_MAX = 90
-const FORBIDDEN_NAME = /.max(?:ms)?$|(?:seconds|minutes|hours|days|[kmg]ib)$|^linearizable$/i
+const FORBIDDEN_NAME =
+  /.max(?:ms)?$|(?:seconds|minutes|hours|days|[kmg]ib)$|^(?:linearizable|waiting|leased|earliest|latest|keyId)$/i
 
 interface Schema {
   readonly type?: string | string[]
   readonly format?: string
   readonly pattern?: string
+  readonly enum?: string[]
 }
 
 /** All fields and parameters below this part of a document. */
@@ -32,12 +34,18 @@ function* fieldsIn(part: unknown): Generator<[name: string, schema: Schema]> {
 const commandsIn = (parent: Command): Command[] =>
   parent.commands.flatMap((each) => [each, ...commandsIn(each)])
 
+async function allCommands(): Promise<Command[]> {
+  const silence = { line: () => {}, note: () => {} } as unknown as Parameters<typeof buildProgram>[1]
+  return commandsIn(await buildProgram(['completion'], silence))
+}
+
 test('the name of a field or parameter says its unit @long', () => {
   const fields = [...fieldsIn(wholeDocument())]
   assert.ok(fields.length > 1_000)
-  for (const [name, { type, format, pattern }] of fields) {
+  for (const [name, { type, format, pattern, enum: words }] of fields) {
     assert.doesNotMatch(name, FORBIDDEN_NAME)
     if (/(?:Ms|Bytes|Count)$/.test(name)) assert.match(String(type), /^(?:integer|number)/, name)
+    if (['state', 'blockedBy'].includes(name)) assert.doesNotMatch(String(words), /waiting|leased/)
     if (name.endsWith('At')) assert.equal(format, 'date-time', name)
     if (['wait', 'delay', 'window'].includes(name)) assert.equal(pattern, DURATION.source, name)
   }
@@ -50,9 +58,8 @@ test('the document for users is small, and has nothing that only tools need @lon
 })
 
 test('commands use the same verbs, and their options the same units @long', async () => {
-  const silence = { line: () => {}, note: () => {} } as unknown as Parameters<typeof buildProgram>[1]
-  for (const command of commandsIn(await buildProgram(['completion'], silence))) {
-    assert.doesNotMatch(command.name(), /^(?:alter|put|update|key)$/)
+  for (const command of await allCommands()) {
+    assert.doesNotMatch(command.name(), /^(?:alter|put|update|edit|key)$/)
     for (const option of command.options) {
       const where = `${command.name()} ${option.flags}`
       assert.doesNotMatch(option.attributeName(), FORBIDDEN_NAME, where)
@@ -62,6 +69,37 @@ test('commands use the same verbs, and their options the same units @long', asyn
       assert.equal(option.parseArg('1s500ms', undefined), 1_500, where)
       assert.throws(() => option.parseArg!('20', undefined), where)
     }
+  }
+})
+
+test('operations use the same verbs, and call a credential an API key', () => {
+  for (const { route } of ENDPOINTS) {
+    const { method, operationId, path, summary = '' } = route
+    assert.equal(operationId.startsWith('update'), method === 'patch', operationId)
+    if (/api-keys|owners|tokens|login/.test(path)) assert.doesNotMatch(summary, /(?<!API )\bkeys?\b/)
+    assert.doesNotMatch(path, /^\/v1\/topics\/\{topic\}\/(?:groups|webhooks)$/)
+  }
+})
+
+test('a resource has its partitions and members as lists @long', () => {
+  const { components } = openapiDocument(ENDPOINTS) as { components: { schemas: Record<string, object> } }
+  for (const [schema, body] of Object.entries(components.schemas))
+    for (const [name, { type }] of fieldsIn(body))
+      if (['partitions', 'members'].includes(name) && String(type).startsWith('integer'))
+        assert.match(schema, /(?:Spec|Change|Limits|Remaining|Totals)$/, name)
+})
+
+test('commands have the same safeguards, and call a credential an API key @long', async () => {
+  for (const command of await allCommands()) {
+    const name = `${command.parent!.name()} ${command.name()}`
+    const flags = command.options.map(({ long }) => long)
+    if (/^(?:topic|group|webhook|partition) (?:delete|trim|erase|dismiss|reset)$/.test(name))
+      assert.ok(flags.includes('--yes'), name)
+    // The check starts no operation: its --wait repeats the question.
+    if (name !== 'broker stop-check') assert.ok(!flags.includes('--wait'), name)
+    if (/api-key|token|whoami|backup/.test(name))
+      for (const text of [command.description(), ...command.options.map((each) => each.description)])
+        assert.doesNotMatch(text.replace(/API key.*/s, ''), /(?<![-a-z])keys?\b/, name)
   }
 })
 

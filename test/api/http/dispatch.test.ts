@@ -77,7 +77,7 @@ test('an invalid parameter is quoted, and the hint says what is valid @long', as
       'broker must be the id of a broker, such as 1.',
     ],
     ['/v1/topics/t/histogram?to=noon', "'noon' is not a valid value for 'to'.", /^to must be a time/],
-    ['/v1/topics/t/groups/g/errors', "The parameter 'state' is missing.", /leased, waiting, parked/],
+    ['/v1/topics/t/groups/g/errors', "The parameter 'state' is missing.", /running, delayed, parked/],
   ] as const)
     await api.get(path).expect(problem('invalid-parameter', { detail, hint }))
 })

@@ -50,11 +50,11 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   assert.equal(asked.code, 64)
   assert.match(asked.err, /\nintern +\w+ +.*read:\*.* REVOKED LATER\n.*\nlogin +jwt/s)
   assert.match(asked.err, /\nops +\w+ +admin\n/)
-  assert.match((await restore(fresh, '', '--api-keys ops,nope')).err, /has no key or issuer nope/)
+  assert.match((await restore(fresh, '', '--api-keys ops,nope')).err, /has no API key or issuer nope/)
   assert.equal(await fresh.direct('topic list'), '')
 
   const chosen = await restore(fresh, '', '--api-keys ops,login')
-  assert.match(chosen.out, /\nops .*\nlogin .*Restored 1 topic, 1 record, 1 key, 1 issuer/s)
+  assert.match(chosen.out, /\nops .*\nlogin .*Restored 1 topic, 1 record, 1 API key, 1 issuer/s)
   assert.match(chosen.err, /The cluster was open/)
   assert.deepEqual([await isKnown(fresh, ops), await isKnown(fresh, intern)], [true, false])
   assert.doesNotMatch((await synod(fresh, ops, 'api-key list')).out, /backup-restore/)
@@ -68,8 +68,11 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   assert.match((await restore(fresh, intern, '--only-api-keys --api-keys all')).err, /needs the grant admin/)
 
   const open = await startSite(t)
-  assert.match((await restore(open, '', '--api-keys none')).out, /No key was restored/)
-  assert.match((await restore(open, '', '--topics orders --rename orders=again')).out, /No key was restored/)
+  assert.match((await restore(open, '', '--api-keys none')).out, /No API key was restored/)
+  assert.match(
+    (await restore(open, '', '--topics orders --rename orders=again')).out,
+    /No API key was restored/,
+  )
   assert.equal(await open.direct('topic list'), 'again\norders')
 })
 

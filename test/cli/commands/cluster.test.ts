@@ -40,7 +40,7 @@ test('the commands that administer a cluster @long', async (t) => {
 
   await t.test('partition move changes the replicas or the leader', async () => {
     await run('topic create orders --partitions 4')
-    const moved = await run('partition move orders 0 --wait --replicas', '1, 2,4')
+    const moved = await run('partition move orders 0 --replicas', '1, 2,4')
     assert.match(
       moved,
       /^op\d+ \(move-replicas, partition 0 of orders to 1, 2, 4\) is done, (\d) of \1 steps/,
@@ -61,7 +61,7 @@ test('the commands that administer a cluster @long', async (t) => {
   })
 
   await t.test('broker drain starts an operation, and a rebalance would undo it', async () => {
-    const started = await run('broker drain 4')
+    const started = await run('broker drain 4 --no-wait')
     assert.match(
       started,
       /^(op\d+) \(drain-broker, broker 4\) is running, .*\nFollow it with: synod operation wait \1$/,
@@ -78,7 +78,7 @@ test('the commands that administer a cluster @long', async (t) => {
 
   await t.test('broker stop-check says what would stop, and can wait until nothing would', async () => {
     await run('topic create solo --partitions 1 --replication-factor 1')
-    await run('partition move solo 0 --replicas 4 --wait')
+    await run('partition move solo 0 --replicas 4')
     const message =
       'Broker 4 must not stop now. Too few replicas would be in sync for solo/0 (fewer than 3 replicas).'
     await within(20_000, () =>
@@ -86,7 +86,7 @@ test('the commands that administer a cluster @long', async (t) => {
     )
     const { lines, notes, ended } = await startCommand('broker', 'stop-check', '4', '--wait', '--url', url)
     await eventually(() => assert.deepEqual(notes, [`${message} Retrying.`]))
-    await run('partition move solo 0 --replicas 1 --wait')
+    await run('partition move solo 0 --replicas 1')
     await ended
     assert.deepEqual(lines, ['Broker 4 can stop: no write depends on it.'])
   })
@@ -94,11 +94,11 @@ test('the commands that administer a cluster @long', async (t) => {
   await t.test(
     'operation wait reports once why an operation is blocked, and fails if it is cancelled',
     async () => {
-      await run('partition move solo 0 --replicas 4 --wait')
+      await run('partition move solo 0 --replicas 4')
       await brokers[3]!.stop()
       await prints('cluster', /^4 .* dead /m)
       await prints('topic show solo', /^0 +none +4 +\? +\? +\? +\?$/m)
-      const id = operationIn(await run('partition move solo 0 --replicas 1'))
+      const id = operationIn(await run('partition move solo 0 --replicas 1 --no-wait'))
       const { notes, ended } = await startCommand('operation', 'wait', id, '--url', url)
       await within(30_000, () => assert.equal(notes.length, 1))
       assert.equal(JSON.parse(await run(`operation cancel ${id} --json`)).state, 'cancelled')
@@ -108,11 +108,11 @@ test('the commands that administer a cluster @long', async (t) => {
     },
   )
 
-  await t.test('broker remove --wait polls other brokers if the one at --url is gone', async (t) => {
+  await t.test('broker remove polls other brokers if the one at --url is gone', async (t) => {
     const proxy = await startFaultyProxy(t, url)
     proxy.fault = ({ path }) => (path.startsWith('/v1/operations') ? 'lost-response' : undefined)
     assert.match(
-      await commandsAt(proxy.url)('broker remove 4 --force --wait'),
+      await commandsAt(proxy.url)('broker remove 4 --force'),
       /^op\d+ \(remove-broker, broker 4\) is done/,
     )
     assert.deepEqual(pluck(proxy.requests, 'path').slice(0, 2), ['/v1/brokers/4?force=true', '/v1/brokers'])

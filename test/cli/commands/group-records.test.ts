@@ -34,12 +34,12 @@ test('synod group, on single records @long', async (t) => {
       await run(`show ${name} g`),
       /3 records have failed.*Running longest: record 0@3, for .* at ann/s,
     )
-    assert.match(await run(`errors ${name} g`), /waiting +2 +order \* not found\nwaiting +1 +mailbox full/)
+    assert.match(await run(`errors ${name} g`), /delayed +2 +order \* not found\ndelayed +1 +mailbox full/)
     assert.match(
       await run(`records ${name} g`),
-      /^0@3 job 3\n {2}running for .* at ann, attempt 1\n0@0 job 0\n {2}waiting, due in \d+ min, after 1 attempt: order 7/,
+      /^0@3 job 3\n {2}running for .* at ann, attempt 1\n0@0 job 0\n {2}delayed, due in \d+ min, after 1 attempt: order 7/,
     )
-    assert.equal(JSON.parse(await run(`records ${name} g --json --error`, 'mailbox full')).state, 'waiting')
+    assert.equal(JSON.parse(await run(`records ${name} g --json --error`, 'mailbox full')).state, 'delayed')
     assert.equal(await run(`retry ${name} g --error`, 'order 1 not found'), 'Retrying 2 records.')
     assert.deepEqual((await fetch()).ids, ['0@0', '0@1'])
     assert.equal(await run(`park ${name} g --all`), 'Parked 1 record.')
@@ -90,7 +90,7 @@ test('synod group, on single records @long', async (t) => {
     proxy.fault = ({ path }) => (path.startsWith(`${topic}/batches`) ? forbidden : undefined)
     await assert.rejects(run(`redrive ${name} g`), { hint: /needs produce:\S+, read:\S+ and join:redrive\./ })
     const { body: progress } = await api.get(`${dead.topic}/groups/redrive.${name}.g`).expect(200)
-    assert.equal(progress.leased, 0)
+    assert.equal(progress.running, 0)
     assert.match(progress.verdict.message, /dead letters await a look/)
 
     // An earlier run has stored the records, and was killed before it could say so.

@@ -33,7 +33,7 @@ test('synod webhook takes a webhook through its life @long', async (t) => {
   assert.ok(isSignedBy(secret, receiver.requests.at(-1)!))
   assert.equal(receiver.requests.at(-1)!.headers['x-key'], 'a b')
   await synod('webhook pause t1 shop')
-  assert.match(await synod('webhook replay t1 shop'), /^Sending 1 parked record and 0 waiting records again/)
+  assert.match(await synod('webhook replay t1 shop'), /^Sending 1 parked record and 0 delayed records again/)
   await shows(/Paused\. 1 record behind/)
   await synod('webhook resume t1 shop')
   await shows(/Up to date/)

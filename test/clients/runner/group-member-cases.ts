@@ -144,12 +144,12 @@ export async function pause(scene: GroupScene): Promise<void> {
   assert.equal(await worker.nextBatch(), '0@0:1')
   // The credit that the partial batch left over brings these to the worker while its handler is busy.
   const waiting = await scene.produce([{ value: 1 }, { value: 2 }, { value: 3 }])
-  await scene.until(({ leased, members }) => (scene.isQueue ? leased : members[0]?.leased) === 4)
+  await scene.until(({ running, members }) => (scene.isQueue ? running : members[0]?.running) === 4)
   await scene.call('PATCH', '', { paused: true })
   // The libraries trust for a second that the group is not paused.
   await delay(1_500)
   worker.tell('0@0', 'return')
-  await scene.until(({ lag, leased, members }) => lag === 3 && leased + (members[0]?.leased ?? 0) === 0)
+  await scene.until(({ lag, running, members }) => lag === 3 && running + (members[0]?.running ?? 0) === 0)
   assert.equal(worker.transcript.filter((line) => line.startsWith('< batch')).length, 1)
 
   await scene.call('PATCH', '', { paused: false })

@@ -41,17 +41,17 @@ function checkGroup(machine: ShardMachine, group: ConsumerGroup): void {
   const records = partitions.flatMap((each) => [...(each.records?.byOffset.values() ?? [])])
   const countOf = (wanted: string) => records.filter(({ state }) => state === wanted).length
   assert.deepEqual(
-    [group.open, group.leased, group.parked, group.backlogCount],
+    [group.open, group.running, group.parked, group.backlogCount],
     [
       records.length,
-      countOf('leased'),
+      countOf('running'),
       countOf('parked'),
       sum(partitions, ({ backlogs }) => backlogs?.size ?? 0),
     ],
   )
   assert.ok(Number.isSafeInteger(group.lost) && group.backlogCount <= GROUP_LIMITS.backlogsPerGroup)
   for (const { state, delivery, time, attempts } of records) {
-    assert.ok(state !== 'leased' || machine.delivery(group, delivery), 'A leased record has its delivery.')
+    assert.ok(state !== 'running' || machine.delivery(group, delivery), 'A running record has its delivery.')
     assert.ok(state !== 'parked' || !Number.isNaN(new Date(time).getTime()), 'A record was parked at a date.')
     assert.ok(attempts >= 0)
   }
@@ -82,14 +82,14 @@ function checkPartition({
     group.mode === 'ordered' || open.at(-1)![0] < next,
     'The open records of a queue are below its position.',
   )
-  const leasedKeys = open.flatMap(([, { state, key }]) => (state === 'leased' ? (key ?? []) : []))
+  const leasedKeys = open.flatMap(([, { state, key }]) => (state === 'running' ? (key ?? []) : []))
   const busyKeys = new Set(leasedKeys)
-  assert.equal(busyKeys.size, leasedKeys.length, 'A key has one leased record at most.')
+  assert.equal(busyKeys.size, leasedKeys.length, 'A key has one running record at most.')
   const ready = open.filter(
     ([, { state, key }]) =>
-      state === 'waiting' && (key === undefined || (!busyKeys.has(key) && busyKeys.add(key))),
+      state === 'delayed' && (key === undefined || (!busyKeys.has(key) && busyKeys.add(key))),
   )
-  assert.equal(records.ready.size, ready.length, 'The first waiting record of each free key is ready.')
+  assert.equal(records.ready.size, ready.length, 'The first delayed record of each free key is ready.')
 }
 
 function sum<Item>(items: readonly Item[], countOf: (item: Item) => number): number {

@@ -67,5 +67,5 @@ test('the suite finds a refill that overwrites a record from restored progress @
       blind.mock.restore()
     },
   )
-  assert.match(firstFailure(GROUPS), /free key is ready|one leased record/)
+  assert.match(firstFailure(GROUPS), /free key is ready|one running record/)
 })

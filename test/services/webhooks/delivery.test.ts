@@ -173,7 +173,7 @@ test('when requests fail @long', async (t) => {
     await produce({ text: 'a' })
     await shows({ failure: 'Status 429.' })
     assert.equal((await api.get(group)).body.verdict.state, 'retrying')
-    const [{ attempts, nextAttemptAt }] = (await api.get(`${group}/records?state=waiting`).expect(200)).body
+    const [{ attempts, nextAttemptAt }] = (await api.get(`${group}/records?state=delayed`).expect(200)).body
       .items
     assert.equal(attempts, 1)
     assert.ok(Date.parse(nextAttemptAt) > Date.now() + 2_000_000)
@@ -186,7 +186,7 @@ test('when requests fail @long', async (t) => {
     )
     await produce({ text: 'a' })
     await shows({ failure: 'Status 503.' })
-    const [{ nextAttemptAt }] = (await api.get(`${group}/records?state=waiting`).expect(200)).body.items
+    const [{ nextAttemptAt }] = (await api.get(`${group}/records?state=delayed`).expect(200)).body.items
     assert.ok(Date.parse(nextAttemptAt) > Date.now() + 2_000_000)
   })
 
@@ -225,8 +225,8 @@ test('when requests fail @long', async (t) => {
     )
     const counts = (expected: number[]) =>
       within(30_000, async () => {
-        const { leased, waiting } = (await api.get(group)).body
-        assert.deepEqual([leased, waiting, receiver.running().length], expected)
+        const { running, delayed } = (await api.get(group)).body
+        assert.deepEqual([running, delayed, receiver.running().length], expected)
       })
     await produce(...numbered(10))
     await counts([0, 10, 0])
@@ -235,7 +235,7 @@ test('when requests fail @long', async (t) => {
     receiver.respond = (_, response) => void held.push(() => response.end())
     await produce(...numbered(20))
     await within(30_000, async () =>
-      assert.deepEqual([(await api.get(group)).body.leased, held.length], [1, 1]),
+      assert.deepEqual([(await api.get(group)).body.running, held.length], [1, 1]),
     )
     held[0]!()
     await within(30_000, () => assert.equal(receiver.running().length, 8))

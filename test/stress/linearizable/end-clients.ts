@@ -70,7 +70,7 @@ export class EndClients {
       const path = `/v1/topics/${topic}/partitions/${partition}/offsets?consistency=linearizable`
       const answer = await ask(random.pick(urls) + path, {})
       if (answer !== 'unknown' && answer.status === 200) {
-        const offset = Number(answer.body['latest'])
+        const offset = Number(answer.body['highWatermark'])
         const observation = { action: 'end', outcome: 'found', offset } as const
         this.#history.add(objectOf(partition), client.next(observation), callNs, observation)
       }

@@ -204,7 +204,7 @@ check(
       run('1', firstKey),
     )
     const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
-    assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 key/)
+    assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 API key/)
     await assertCleanStop(pods)
   },
 )

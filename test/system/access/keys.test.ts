@@ -64,7 +64,7 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     assertProblem(
       await as(undefined, 'GET /v1/whoami', { headers: basic }),
       'unauthenticated',
-      /not a key, a token or a JWT/,
+      /not an API key, a token or a JWT/,
     )
     const expired = await createApiKey(['admin'], { expiresAt: '2020-01-01T00:00:00Z' })
     assertProblem(await as(expired.key, 'GET /v1/whoami'), 'unauthenticated', /expired at 2020/)
@@ -138,7 +138,7 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     assertProblem(await as(key, 'POST /v1/tokens', { body: { grants: ['read:*'] } }), 'forbidden', /read:\*/)
     const created = await as(key, 'POST /v1/tokens', { body: { grants: ['read:orders-*'], subject: 'ada' } })
     const token = String(created.body['token'])
-    assertProblem(await as(token, 'POST /v1/tokens'), 'forbidden', /Only a key/)
+    assertProblem(await as(token, 'POST /v1/tokens'), 'forbidden', /Only an API key/)
     await as(admin, `PATCH /v1/api-keys/${id}`, { body: { grants: ['read:orders-eu', 'read:news'] } })
     const { body } = await as(token, 'GET /v1/whoami', { broker: '2' })
     assert.deepEqual([body['name'], body['grants']], ['app/ada', ['read:orders-eu']])

@@ -144,7 +144,7 @@ test('limits in a cluster of three brokers', async (t) => {
           /secret/,
         ),
       )
-      const list = (credential: string) => as(credential, `GET ${topic}/groups/g/records?state=leased`)
+      const list = (credential: string) => as(credential, `GET ${topic}/groups/g/records?state=running`)
       const seen = JSON.stringify(
         (await list((await cluster.createApiKey(['observe', 'manage:*'])).key)).body,
       )

@@ -120,7 +120,7 @@ test('work that outlives its request has an owner', async (t) => {
         .patch(group)
         .send({ config: { maxAttempts: 1 } })
         .expect(403)
-      await manager.api.post(`${group}/records`).send({ action: 'park', state: 'leased' }).expect(403)
+      await manager.api.post(`${group}/records`).send({ action: 'park', state: 'running' }).expect(403)
       const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
       await manager.api.patch(group).send({ paused: true }).expect(200)
       await manager.api.patch(group).send({ paused: false }).expect(403)

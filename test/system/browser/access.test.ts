@@ -27,8 +27,8 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
   let [admin, service] = ['', '']
 
   await t.test('the first key is an administrator, and the page logs in with it', async () => {
-    await press('Create the first key')
-    await dialog.getByText('From then on, every request needs a key.').waitFor()
+    await press('Create the first API key')
+    await dialog.getByText('From then on, every request needs an API key.').waitFor()
     await press('Create')
     admin = await shownSecret()
     await page.getByText('(you)').waitFor()
@@ -38,7 +38,7 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
   })
 
   await t.test('a form makes the grants, and the command that it shows works', async () => {
-    await press('Create key')
+    await press('Create API key')
     await page.keyboard.type('mailer')
     await page.getByLabel('Right 1', { exact: true }).selectOption('Work on')
     await page.getByLabel('Topic 1').fill('order')
@@ -60,10 +60,10 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
   })
 
   await t.test('a pasted secret finds its key, and only the id gets into the address', async () => {
-    await page.getByLabel('Find a key').fill(service)
+    await page.getByLabel('Find an API key').fill(service)
     await page.getByText('(you)').waitFor({ state: 'detached' })
     assert.equal(new URL(page.url()).hash, `#search=${service.split('_')[2]}`)
-    await page.getByLabel('Find a key').fill('')
+    await page.getByLabel('Find an API key').fill('')
   })
 
   await t.test('a caller without the right sees its own rights, and causes no refusal', async (t) => {
@@ -71,11 +71,11 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     await other.getByLabel('Key or a token').fill(service)
     await other.keyboard.press('Enter')
     await other.getByText(/^As mailer, you may read orders/).waitFor()
-    await other.getByText('You may not see keys').waitFor()
+    await other.getByText('You may not see API keys').waitFor()
     await other.getByRole('link', { name: 'Audit log' }).click()
     await other.getByText('needs the grant admin or read:_synod.audit').waitFor()
     assert.equal(
-      await other.getByRole('button', { name: 'Create key' }).getAttribute('aria-disabled'),
+      await other.getByRole('button', { name: 'Create API key' }).getAttribute('aria-disabled'),
       'true',
     )
   })
@@ -88,14 +88,14 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     await press('Change')
     await page.getByRole('row', { name: /^mailer .*produce to mails\.\*.*read orders.*group mail/ }).waitFor()
     await press('Revoke ops')
-    await dialog.getByText('This is the last key that may do everything.').waitFor()
+    await dialog.getByText('This is the last API key that may do everything.').waitFor()
     await press('Cancel')
     await fetch(`${url}/v1/topics/orders`, { method: 'DELETE', headers: bearer(service) })
     await press('Revoke mailer')
     await dialog.getByText(/^It was last used/).waitFor()
     await page.getByLabel('Type mailer to confirm').fill('mailer')
     await press('Revoke')
-    await page.getByText('The key mailer is revoked. Every broker rejects it.').waitFor()
+    await page.getByText('The API key mailer is revoked. Every broker rejects it.').waitFor()
     assert.deepEqual([await statusWith(service), await statusWith(admin)], [401, 200])
   })
 

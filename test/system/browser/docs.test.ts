@@ -93,7 +93,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
     const status = async () =>
       (await fetch(`${url}/v1/topics/orders`, { headers: { authorization: `Bearer ${secret}` } })).status
     await tryIt('deleteTopic')
-    await page.getByLabel('Key').and(page.locator('input')).fill(secret)
+    await page.getByLabel('API key').and(page.locator('input')).fill(secret)
     await page.keyboard.press('Enter')
     await page.getByRole('button', { name: 'ada' }).waitFor({ state: 'attached' })
     await click(page, 'Send')

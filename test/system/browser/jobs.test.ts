@@ -58,7 +58,7 @@ test('why is this job stuck?', WITH_BROWSER, async (t) => {
 
   await t.test('the tab, the error and the page survive a reload and Back', async () => {
     await follow('order * not found')
-    await see('24 waiting records with this error')
+    await see('24 delayed records with this error')
     await page.getByRole('button', { name: 'Next' }).click()
     await see('user-10')
     await follow('0@10')
@@ -67,7 +67,7 @@ test('why is this job stuck?', WITH_BROWSER, async (t) => {
     await see('user-10')
     await page.reload()
     await see('user-10')
-    await see('24 waiting records with this error')
+    await see('24 delayed records with this error')
     await page.goBack()
     await see('user-0')
   })

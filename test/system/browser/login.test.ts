@@ -59,7 +59,7 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
     await page.getByRole('heading', { name: 'What happened' }).waitFor()
     assert.doesNotMatch(await page.locator('main').innerText(), /salaries/)
     await page.getByRole('link', { name: /^Partition 0/ }).click()
-    await page.getByText('Log in with a key that has the grant observe.').first().waitFor()
+    await page.getByText('Log in with an API key that has the grant observe.').first().waitFor()
   })
 
   await t.test('revoking the key leads back to the login, and so does logging out', async () => {

@@ -62,7 +62,7 @@ test('Every kind of read includes what the same broker has just acknowledged', a
     (offset) => ['records?from=-1', `"v${offset}"`],
     (offset) => ['stream?follow=false', `"v${offset}"`],
     (offset) => [`partitions/0/records/${offset}`, `v${offset}`],
-    (offset) => ['partitions/0/offsets', `"latest":${offset + 1}}`],
+    (offset) => ['partitions/0/offsets', `"highWatermark":${offset + 1}}`],
   ]
   let offset = 0
   for (const url of [...urls, ...urls, ...urls]) {

@@ -5,7 +5,7 @@ import { recoveryRound } from '../recovery-round.ts'
 
 test('the manual recovers three brokers that lose two disks under load', async (t) => {
   const { shown } = await recoveryRound(tempDir(t), 3)
-  assert.match(shown, /^the metadata .* the latest changes of topics and keys$/m)
+  assert.match(shown, /^the metadata .* the latest changes of topics and API keys$/m)
   assert.match(shown, /^_synod\.groups\/3 .* the latest changes of consumer groups$/m)
 })
 

@@ -35,7 +35,7 @@ const issuerOf = (name: string) => ({
 
 const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   createTopic: ({ topic }) => ['PUT', `/v1/topics/${topic}.new`, {}],
-  alterTopic: () => ['PATCH', '', { config: { maxLagMs: 5_000 } }],
+  updateTopic: () => ['PATCH', '', { config: { maxLagMs: 5_000 } }],
   deleteTopic: () => ['DELETE', ''],
   openTerm: () => ['POST', 'terms', {}],
   produceRecord: () => ['POST', 'records', 'new'],
@@ -48,7 +48,7 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
     { records: [{ topic, text: 'new' }], settle: [{ topic, group: 'g', delivery, rest: 'done' }] },
   ],
   putSchedule: () => ['PUT', 'schedules/s', { delay: '2h', text: 'new' }],
-  moveSchedule: () => ['PATCH', 'schedules/s', { delay: '2h' }],
+  updateSchedule: () => ['PATCH', 'schedules/s', { delay: '2h' }],
   cancelSchedule: () => ['DELETE', 'schedules/s'],
   runSchedule: () => ['POST', 'schedules/s/run'],
   putValue: () => ['PUT', 'values/ada', 'new'],
@@ -61,7 +61,7 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   fetchRecords: ({ delivery }) => ['POST', `groups/g/fetch?wait=0&done=${delivery}`],
   settleDelivery: ({ delivery }) => ['POST', 'groups/g/settle', { delivery, rest: 'done' }],
   createGroup: () => ['PUT', 'groups/new', {}],
-  alterGroup: () => ['PATCH', 'groups/g', { config: { maxAttempts: 9 } }],
+  updateGroup: () => ['PATCH', 'groups/g', { config: { maxAttempts: 9 } }],
   deleteGroup: () => ['DELETE', 'groups/g'],
   seekGroup: () => ['POST', 'groups/idle/seek', { to: 'latest' }],
   changeGroupRecords: () => ['POST', 'groups/g/records', { action: 'dismiss', state: 'parked' }],
@@ -69,9 +69,9 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   'putWebhook again': () => ['PUT', 'webhooks/w', { ...WEBHOOK, config: { maxAttempts: 9 } }],
   rotateWebhookSecret: () => ['POST', 'webhooks/w/rotate', {}],
   deleteWebhook: () => ['DELETE', 'webhooks/w'],
-  alterCluster: ({ topic }) => ['PATCH', '/v1/cluster', { name: topic }],
+  updateCluster: ({ topic }) => ['PATCH', '/v1/cluster', { name: topic }],
   createApiKey: ({ topic }) => ['POST', '/v1/api-keys', { name: `${topic}.new`, grants: ['read:a'] }],
-  alterApiKey: ({ keyId }) => ['PATCH', `/v1/api-keys/${keyId}`, { grants: ['read:b'] }],
+  updateApiKey: ({ keyId }) => ['PATCH', `/v1/api-keys/${keyId}`, { grants: ['read:b'] }],
   revokeApiKey: ({ keyId }) => ['DELETE', `/v1/api-keys/${keyId}`],
   restoreApiKeys: ({ topic }) => [
     'POST',

@@ -60,7 +60,7 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     `api-key create app --grant produce:t --grant read:t,join:g --expires 90d --config ${config}`,
   )
   assert.match(first.out, new RegExp(`^${KEY_TEXT.source}\n$`))
-  assert.match(first.err, /in 90 days[^]*This is the first key[^]*No key has the grant admin/)
+  assert.match(first.err, /in 90 days[^]*This is the first API key[^]*No API key has the grant admin/)
   const app = { ...anonymous, SYNOD_API_KEY: first.out }
 
   const container = {
@@ -81,10 +81,10 @@ test('the commands work at a broker with TLS, from the first key to a revocation
       'doctor',
       { ...app, SYNOD_FAILURE_DOMAIN: first.out },
       1,
-      /contains the secret of the key[^]*lacks the grant observe/,
+      /contains the secret of the API key[^]*lacks the grant observe/,
     )
     await fails(`whoami --config ${config} --url http://192.0.2.1`, {}, 64, /not used over plain HTTP/)
-    await fails('api-key revoke ops', ops, 64, /the last key with the grant admin/)
+    await fails('api-key revoke ops', ops, 64, /the last API key with the grant admin/)
   })
 
   await t.test('a key is changed by its name', async () => {

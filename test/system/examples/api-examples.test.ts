@@ -57,7 +57,7 @@ const WITH_KEY = [
   'listApiKeyCopies',
   'restoreApiKeys',
   'getApiKey',
-  'alterApiKey',
+  'updateApiKey',
   'transferOwnedWork',
   'revokeApiKey',
   'putIssuer',

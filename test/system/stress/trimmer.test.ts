@@ -18,7 +18,7 @@ async function startTrimmer(
   const server = createServer((request, response) => {
     response.setHeader('content-type', 'application/json')
     // The trim response reports a higher offset than later queries do.
-    response.end(JSON.stringify(request.method === 'POST' ? { logStart } : { earliest: 0, leader: '1' }))
+    response.end(JSON.stringify(request.method === 'POST' ? { logStart } : { logStart: 0, leader: '1' }))
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -84,8 +84,8 @@ test('finds a partition that begins lower than it was trimmed before', async (t)
 
 test('only the first trim after a record was stored extends its time', () => {
   const advances = new Advances()
-  for (const [index, earliest] of [5, 6, 6, 7, 8].entries())
-    advances.observe(earliest, index * 10, index * 10 + 1)
+  for (const [index, logStart] of [5, 6, 6, 7, 8].entries())
+    advances.observe(logStart, index * 10, index * 10 + 1)
   assert.deepEqual(
     [0, 5, 35].map((storedMs) => advances.firstAfter(storedMs)),
     [11, 31, undefined],

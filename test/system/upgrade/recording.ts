@@ -53,9 +53,9 @@ async function fillGroup(url: string, mode: string): Promise<void> {
 
 async function groupState(url: string, group: { topic: string; name: string }): Promise<unknown> {
   const { body } = await call(url, `/v1/topics/${group.topic}/groups/${group.name}`)
-  const fields = ['name', 'id', 'mode', 'lag', 'partitions', 'nextOffset', 'leased', 'parked']
+  const fields = ['name', 'id', 'mode', 'lag', 'partitions', 'nextOffset', 'running', 'parked']
   // The recordings have this count only for each partition.
-  return JSON.parse(JSON.stringify({ ...body, leased: undefined }, fields))
+  return JSON.parse(JSON.stringify({ ...body, running: undefined }, fields))
 }
 
 /** Each topic with its id, its records, and the settings that `fill` chose. Then each consumer group. */

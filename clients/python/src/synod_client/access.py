@@ -50,7 +50,7 @@ class Access:
         return self._ask is not None
 
     async def credential(self) -> str | None:
-        """The key or token to send. Raises NoResponse."""
+        """The API key or token to send. Raises NoResponse."""
         if self._current is not None or self._ask is None:
             return self._current
         try:

@@ -369,7 +369,7 @@ class SynodClient(GroupCalls):
         max_tries: int | None = None,
     ) -> Token:
         """
-        Creates a short-lived token from the client's API key. `grants`: a subset of the key's grants, such as 'read:orders'
+        Creates a short-lived token from the client's API key. `grants`: a subset of the API key's grants, such as 'read:orders'
         (default: all of them). `subject` names the token's user in the audit log. `expires_in`: seconds (default: an hour).
         """
         expires_in_ms = None if expires_in is None else round(expires_in * 1_000)

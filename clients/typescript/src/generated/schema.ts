@@ -53,7 +53,7 @@ export interface paths {
          * Change a topic’s settings or add partitions
          * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
          */
-        patch: operations["alterTopic"];
+        patch: operations["updateTopic"];
         trace?: never;
     };
     "/v1/topics/{topic}/records": {
@@ -213,7 +213,7 @@ export interface paths {
          * Change when a schedule is due
          * @description It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
-        patch: operations["moveSchedule"];
+        patch: operations["updateSchedule"];
         trace?: never;
     };
     "/v1/topics/{topic}/schedules": {
@@ -552,30 +552,10 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List the consumer groups of all topics
+         * List the consumer groups
          * @description Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
          */
         get: operations["listGroups"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/groups": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List the consumer groups of a topic
-         * @description Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-         */
-        get: operations["listTopicGroups"];
         put?: never;
         post?: never;
         delete?: never;
@@ -613,7 +593,7 @@ export interface paths {
          * Pause or resume a consumer group, or change its settings
          * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
          */
-        patch: operations["alterGroup"];
+        patch: operations["updateGroup"];
         trace?: never;
     };
     "/v1/topics/{topic}/groups/{group}/members/{member}": {
@@ -664,8 +644,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List the records that are running, waiting or parked
-         * @description Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         * List the records that are running, delayed or parked
+         * @description Running records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or delayed. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["listGroupRecords"];
         put?: never;
@@ -688,7 +668,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Count the running, waiting or parked records by their last error
+         * Count the running, delayed or parked records by their last error
          * @description Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["listGroupErrors"];
@@ -736,30 +716,10 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List the webhooks of all topics
+         * List the webhooks
          * @description Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
          */
         get: operations["listWebhooks"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/webhooks": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List the webhooks of a topic
-         * @description Sorted by name. Needs `manage:{topic}`.
-         */
-        get: operations["listTopicWebhooks"];
         put?: never;
         post?: never;
         delete?: never;
@@ -829,7 +789,7 @@ export interface paths {
          * Name the cluster
          * @description The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
          */
-        patch: operations["alterCluster"];
+        patch: operations["updateCluster"];
         trace?: never;
     };
     "/v1/cluster/upgrade": {
@@ -1135,7 +1095,7 @@ export interface paths {
         put?: never;
         /**
          * Create a short-lived token for a browser or an end user
-         * @description A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+         * @description An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
          */
         post: operations["createToken"];
         delete?: never;
@@ -1155,7 +1115,7 @@ export interface paths {
         put?: never;
         /**
          * Create a ticket for an EventSource or a WebSocket, which cannot send headers
-         * @description A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+         * @description A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with an API key, if it is for an end user. Needs credentials, but no particular grant.
          */
         post: operations["createTicket"];
         delete?: never;
@@ -1175,7 +1135,7 @@ export interface paths {
         put?: never;
         /**
          * Log a browser in, for the broker’s own pages
-         * @description Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+         * @description Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
          */
         post: operations["login"];
         delete?: never;
@@ -1195,7 +1155,7 @@ export interface paths {
         put?: never;
         /**
          * Remove the login cookie from the browser
-         * @description Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+         * @description Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.
          */
         post: operations["logout"];
         delete?: never;
@@ -1212,14 +1172,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List the keys, without their secrets
-         * @description The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+         * List the API keys, without their secrets
+         * @description The entry `anonymous` comes first. The API keys follow, sorted by id. Needs `admin`.
          */
         get: operations["listApiKeys"];
         put?: never;
         /**
-         * Create a key
-         * @description Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+         * Create an API key
+         * @description Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
          */
         post: operations["createApiKey"];
         delete?: never;
@@ -1236,24 +1196,24 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show a key, without its secret
+         * Show an API key, without its secret
          * @description `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
          */
         get: operations["getApiKey"];
         put?: never;
         post?: never;
         /**
-         * Revoke a key and its tokens
-         * @description Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+         * Revoke an API key and its tokens
+         * @description Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
          */
         delete: operations["revokeApiKey"];
         options?: never;
         head?: never;
         /**
-         * Change the grants, limits, name or expiry of a key
-         * @description A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+         * Change the grants, limits, name or expiry of an API key
+         * @description A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
          */
-        patch: operations["alterApiKey"];
+        patch: operations["updateApiKey"];
         trace?: never;
     };
     "/v1/issuers/{issuer}": {
@@ -1334,8 +1294,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give the schedules, webhooks and dead letters of an owner to a key
-         * @description Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+         * Give the schedules, webhooks and dead letters of an owner to an API key
+         * @description Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
          */
         post: operations["transferOwnedWork"];
         delete?: never;
@@ -1732,7 +1692,7 @@ export interface components {
             type: "auth";
             /** @description A request id that the client chooses. The response repeats it. */
             id: string;
-            /** @description A key, a token or a JWT. */
+            /** @description An API key, a token or a JWT. */
             token: string;
         };
         /** @description Starts a subscription to a feed of events. `topic` and `partition` are for the feeds of one partition. The response is the first `events` frame, or `error`. It needs no credit, and `unsubscribe` ends it. */
@@ -3441,7 +3401,7 @@ export interface components {
             timeZone?: string;
             /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
             encoded?: string;
-            /** @description With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does. */
+            /** @description With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that API key owns the schedule. Otherwise the caller does. */
             owner?: string;
             /** @description Records with the same key stay in one partition, in order. */
             key?: string;
@@ -3556,7 +3516,7 @@ export interface components {
             timestamp?: string;
         };
         /** @description One of `delay` and `at`. */
-        ScheduleMove: {
+        ScheduleChange: {
             /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
             delay?: string;
             /**
@@ -3703,12 +3663,12 @@ export interface components {
              * Format: int64
              * @description The first retained offset.
              */
-            earliest: number;
+            logStart: number;
             /**
              * Format: int64
              * @description The offset that the next record gets.
              */
-            latest: number;
+            highWatermark: number;
             /**
              * Format: int64
              * @description The offset that `at` resolves to. Omitted without `at`.
@@ -3910,7 +3870,7 @@ export interface components {
              * Format: int64
              * @description The members of an ordered group. HTTP workers and queue workers are not members.
              */
-            members: number;
+            memberCount: number;
             verdict: components["schemas"]["GroupVerdict"];
             /**
              * Format: int64
@@ -3926,12 +3886,12 @@ export interface components {
              * Format: int64
              * @description Records that are running. Of a member, only the first in each partition counts.
              */
-            leased: number;
+            running: number;
             /**
              * Format: int64
              * @description Records that wait for a retry, or for an earlier record with the same key.
              */
-            waiting: number;
+            delayed: number;
             /**
              * Format: int64
              * @description Records that have used up their attempts, or that were parked on purpose.
@@ -3957,7 +3917,7 @@ export interface components {
              * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
              * @enum {string}
              */
-            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
+            blockedBy?: "running" | "delayed" | "parked" | "key" | "shard";
             rates?: components["schemas"]["GroupRates"];
             /**
              * Format: date-time
@@ -4053,12 +4013,12 @@ export interface components {
              * Format: int64
              * @description Records that are running. Of a member, only the first in each partition counts.
              */
-            leased: number;
+            running: number;
             /**
              * Format: int64
              * @description Records that wait for a retry, or for an earlier record with the same key.
              */
-            waiting: number;
+            delayed: number;
             /**
              * Format: int64
              * @description Records that have used up their attempts, or that were parked on purpose.
@@ -4084,7 +4044,7 @@ export interface components {
              * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
              * @enum {string}
              */
-            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
+            blockedBy?: "running" | "delayed" | "parked" | "key" | "shard";
             rates?: components["schemas"]["GroupRates"];
             /**
              * Format: date-time
@@ -4099,12 +4059,12 @@ export interface components {
             coordinator: string;
             /**
              * Format: int64
-             * @description Records that count towards `maxOpen`: leased, waiting or parked.
+             * @description Records that count towards `maxOpen`: running, delayed or parked.
              */
             open: number;
             /**
              * Format: int64
-             * @description Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
+             * @description Records that were trimmed before they were acknowledged, and delayed or parked ones that were erased or expired.
              */
             lost: number;
             members: components["schemas"]["GroupMember"][];
@@ -4153,7 +4113,7 @@ export interface components {
             order: "none" | "key";
             /**
              * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             * @description The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
              */
             maxOpen: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
@@ -4171,7 +4131,7 @@ export interface components {
              * Format: int64
              * @description Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
              */
-            leased: number;
+            running: number;
             /**
              * Format: int64
              * @description The time since the member’s lease was last renewed.
@@ -4217,12 +4177,12 @@ export interface components {
              * Format: int64
              * @description Records that queue workers or HTTP workers hold. Members report theirs in `members`.
              */
-            leased: number;
+            running: number;
             /**
              * Format: int64
              * @description Records that wait for a retry, or for an earlier record with the same key.
              */
-            waiting: number;
+            delayed: number;
             /**
              * Format: int64
              * @description Records that have used up their attempts, or that were parked on purpose.
@@ -4322,7 +4282,7 @@ export interface components {
             order?: "none" | "key";
             /**
              * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             * @description The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
              */
             maxOpen?: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
@@ -4444,17 +4404,17 @@ export interface components {
             attempts: number;
             /** @description Why the last attempt failed. */
             reason?: string;
-            /** @description Leased: the name of the worker, if it gave one. */
+            /** @description Running: the name of the worker, if it gave one. */
             holder?: string;
             /**
              * Format: date-time
-             * @description Leased: since when. Omitted for members, which report only positions.
+             * @description Running: since when. Omitted for members, which report only positions.
              * @example 2026-01-31T12:00:00.000Z
              */
             leasedAt?: string;
             /**
              * Format: date-time
-             * @description Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+             * @description Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.
              * @example 2026-01-31T12:00:00.000Z
              */
             nextAttemptAt?: string;
@@ -4495,18 +4455,18 @@ export interface components {
         };
         RecordAction: {
             /**
-             * @description `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+             * @description `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
              * @enum {string}
              */
             action: "retry" | "park" | "replay" | "dismiss";
             /** @description The records to change. */
             records?: string[];
             /**
-             * @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
-             * @example waiting
+             * @description `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
+             * @example delayed
              * @enum {string}
              */
-            state?: "leased" | "waiting" | "parked";
+            state?: "running" | "delayed" | "parked";
             /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
             error?: string;
         };
@@ -4947,9 +4907,9 @@ export interface components {
              * @example api-key:KijqdREQEUr1
              */
             principal: string;
-            /** @description The name of the key, followed by the subject of a token. */
+            /** @description The name of the API key, followed by the subject of a token. */
             name: string;
-            /** @description The cluster has no keys and asks for none. */
+            /** @description The cluster has no API keys and asks for none. */
             isOpen: boolean;
             /**
              * @description What the caller may do.
@@ -5049,7 +5009,7 @@ export interface components {
         };
         TokenSpec: {
             /**
-             * @description A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
+             * @description A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5086,7 +5046,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5095,13 +5055,13 @@ export interface components {
             limits: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key was created.
+             * @description When the API key was created.
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt?: string;
             /**
              * Format: date-time
-             * @description When the key expires.
+             * @description When the API key expires.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
@@ -5164,7 +5124,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5173,7 +5133,7 @@ export interface components {
             limits?: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key expires. Default: never.
+             * @description When the API key expires. Default: never.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
@@ -5192,7 +5152,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5201,13 +5161,13 @@ export interface components {
             limits: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key was created.
+             * @description When the API key was created.
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt?: string;
             /**
              * Format: date-time
-             * @description When the key expires.
+             * @description When the API key expires.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
@@ -5221,7 +5181,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5230,19 +5190,19 @@ export interface components {
             limits: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key was created.
+             * @description When the API key was created.
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt?: string;
             /**
              * Format: date-time
-             * @description When the key expires.
+             * @description When the API key expires.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
             /**
              * Format: date-time
-             * @description When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
+             * @description When the API key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
              * @example 2026-01-31T12:00:00.000Z
              */
             lastUsedAt?: string;
@@ -5256,7 +5216,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -5265,13 +5225,13 @@ export interface components {
             limits: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key was created.
+             * @description When the API key was created.
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt?: string;
             /**
              * Format: date-time
-             * @description When the key expires.
+             * @description When the API key expires.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
@@ -5292,7 +5252,7 @@ export interface components {
             limits?: components["schemas"]["LimitsChange"];
             /**
              * Format: date-time
-             * @description When the key expires. `null` means never.
+             * @description When the API key expires. `null` means never.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string | null;
@@ -5488,7 +5448,7 @@ export interface components {
             problem?: string;
         };
         WorkTransfer: {
-            /** @description The id of the key that becomes the owner. */
+            /** @description The id of the API key that becomes the owner. */
             apiKeyId: string;
         };
     };
@@ -5534,16 +5494,16 @@ export interface components {
         "redirect-query": "true" | "false";
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
-        /** @description The `nextPageToken` of the previous page. */
-        "pageToken-query": string;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
         "read-after-header": string;
-        /** @description The maximum number of items. */
-        "limit-query": number;
+        /** @description The `nextPageToken` of the previous page. */
+        "pageToken-query": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
+        /** @description The maximum number of items. */
+        "limit-query": number;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
         /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
@@ -5574,8 +5534,6 @@ export interface components {
         "broker-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
-        /** @description List only names with this prefix. */
-        "prefix-query": string;
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
         /** @description The ETag of a cached response. */
@@ -5594,6 +5552,8 @@ export interface components {
         "apiKey-path": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
+        /** @description List only names with this prefix. */
+        "prefix-query": string;
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
         "record-headers-base64-header": string;
         /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
@@ -5620,13 +5580,11 @@ export interface components {
         "create-query": boolean;
         /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
         "member-query": string;
-        /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
-        "sort-query": "name" | "state";
-        /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
-        "state-query": "leased" | "waiting" | "parked";
+        /** @description `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. */
+        "state-query": "running" | "delayed" | "parked";
         /** @description The id of an operation. */
         "operation-path": string;
-        /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+        /** @description `api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
         "owner-path": string;
     };
     requestBodies: never;
@@ -5803,7 +5761,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    alterTopic: {
+    updateTopic: {
         parameters: {
             query?: never;
             header?: {
@@ -6387,7 +6345,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    moveSchedule: {
+    updateSchedule: {
         parameters: {
             query?: never;
             header?: never;
@@ -6406,7 +6364,7 @@ export interface operations {
                  *       "delay": "2h"
                  *     }
                  */
-                "application/json": components["schemas"]["ScheduleMove"];
+                "application/json": components["schemas"]["ScheduleChange"];
             };
         };
         responses: {
@@ -7379,44 +7337,13 @@ export interface operations {
                 limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: components["parameters"]["pageToken-query"];
+                /** @description List only the groups of this topic. */
+                topic?: string;
                 /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
-                sort?: components["parameters"]["sort-query"];
+                sort?: "name" | "state";
             };
             header?: never;
             path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A page of groups. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    listTopicGroups: {
-        parameters: {
-            query?: {
-                /** @description List only names with this prefix. */
-                prefix?: components["parameters"]["prefix-query"];
-                /** @description The maximum number of items. */
-                limit?: components["parameters"]["limit-query"];
-                /** @description The `nextPageToken` of the previous page. */
-                pageToken?: components["parameters"]["pageToken-query"];
-                /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
-                sort?: components["parameters"]["sort-query"];
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-            };
             cookie?: never;
         };
         requestBody?: never;
@@ -7537,7 +7464,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    alterGroup: {
+    updateGroup: {
         parameters: {
             query?: never;
             header?: {
@@ -7651,7 +7578,7 @@ export interface operations {
                 limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: components["parameters"]["pageToken-query"];
-                /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
+                /** @description `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. */
                 state: components["parameters"]["state-query"];
                 /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
                 error?: string;
@@ -7696,7 +7623,7 @@ export interface operations {
                 /**
                  * @example {
                  *       "action": "retry",
-                 *       "state": "waiting"
+                 *       "state": "delayed"
                  *     }
                  */
                 "application/json": components["schemas"]["RecordAction"];
@@ -7718,7 +7645,7 @@ export interface operations {
     listGroupErrors: {
         parameters: {
             query: {
-                /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
+                /** @description `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. */
                 state: components["parameters"]["state-query"];
             };
             header?: never;
@@ -7845,38 +7772,11 @@ export interface operations {
                 limit?: number;
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: components["parameters"]["pageToken-query"];
+                /** @description List only the webhooks of this topic. */
+                topic?: string;
             };
             header?: never;
             path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A page of webhooks. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["WebhookList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    listTopicWebhooks: {
-        parameters: {
-            query?: {
-                /** @description The maximum number of items. */
-                limit?: number;
-                /** @description The `nextPageToken` of the previous page. */
-                pageToken?: components["parameters"]["pageToken-query"];
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-            };
             cookie?: never;
         };
         requestBody?: never;
@@ -7975,7 +7875,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    alterCluster: {
+    updateCluster: {
         parameters: {
             query?: never;
             header?: never;
@@ -8555,7 +8455,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page of keys. */
+            /** @description A page of API keys. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -8615,7 +8515,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The key. */
+            /** @description The API key. */
             200: {
                 headers: {
                     /** @description Identifies this revision of the key, for If-Match. */
@@ -8656,7 +8556,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    alterApiKey: {
+    updateApiKey: {
         parameters: {
             query?: never;
             header?: {
@@ -8843,7 +8743,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                /** @description `api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
                 owner: components["parameters"]["owner-path"];
             };
             cookie?: never;
@@ -8867,7 +8767,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                /** @description `api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
                 owner: components["parameters"]["owner-path"];
             };
             cookie?: never;
@@ -8883,7 +8783,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The work that the key has taken over. */
+            /** @description The work that the API key has taken over. */
             200: {
                 headers: {
                     [name: string]: unknown;

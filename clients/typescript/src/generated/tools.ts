@@ -157,7 +157,7 @@ export interface paths {
         };
         /**
          * Read the consumer groups of a topic, for a backup
-         * @description Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+         * @description Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with running records as delayed. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
          */
         get: operations["listGroupCopies"];
         put?: never;
@@ -396,14 +396,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read the keys with their hashes, for a backup
+         * Read the API keys with their hashes, for a backup
          * @description Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
          */
         get: operations["listApiKeyCopies"];
         put?: never;
         /**
-         * Restore keys, so that their secrets work again
-         * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
+         * Restore API keys, so that their secrets work again
+         * @description Adds all API keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first API key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
          */
         post: operations["restoreApiKeys"];
         delete?: never;
@@ -1064,7 +1064,7 @@ export interface components {
             order?: "none" | "key";
             /**
              * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             * @description The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
              */
             maxOpen?: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
@@ -1133,7 +1133,7 @@ export interface components {
             order: "none" | "key";
             /**
              * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             * @description The most records that may be running, delayed or parked. At the limit, a queue starts no new records.
              */
             maxOpen: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
@@ -1308,7 +1308,7 @@ export interface components {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
-             * @description What the key allows.
+             * @description What the API key allows.
              * @example [
              *       "read:orders-*"
              *     ]
@@ -1317,19 +1317,19 @@ export interface components {
             limits: components["schemas"]["Limits"];
             /**
              * Format: date-time
-             * @description When the key was created.
+             * @description When the API key was created.
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt?: string;
             /**
              * Format: date-time
-             * @description When the key expires.
+             * @description When the API key expires.
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
             /** @description The SHA-256 of the secret. Only `anonymous` has none. */
             hash?: string;
-            /** @description The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients. */
+            /** @description The verifiers for Kafka’s clients. Their holder can pose as a broker towards this API key’s clients. */
             scram?: {
                 /** @description For SCRAM-SHA-256. */
                 sha256: string;
@@ -1366,9 +1366,9 @@ export interface components {
             partitions?: number;
         };
         RestoredApiKeys: {
-            /** @description The ids of the keys that work again from now on. */
+            /** @description The ids of the API keys that work again from now on. */
             restored: string[];
-            /** @description The ids that the cluster already had. These keys are unchanged. */
+            /** @description The ids that the cluster already had. These API keys are unchanged. */
             existing: string[];
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
@@ -1424,7 +1424,7 @@ export interface components {
             deadLetterTopic: string;
         };
         ApiKeyCopies: {
-            /** @description The keys. */
+            /** @description The API keys. */
             items: components["schemas"]["ApiKeyCopy"][];
         };
         ProtectedResource: {
@@ -2094,7 +2094,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page of keys. */
+            /** @description A page of API keys. */
             200: {
                 headers: {
                     [name: string]: unknown;

@@ -62,7 +62,7 @@ export function openapiDocument(
     type: 'http',
     scheme: 'bearer',
     description:
-      'An API key or a token. A cluster without keys that only its own machine can reach needs neither.',
+      'An API key or a token. A cluster without API keys that only its own machine can reach needs neither.',
   })
   app.openAPIRegistry.register('Problem', problemSchema)
   app.openAPIRegistry.registerComponent('responses', 'Problem', PROBLEM_RESPONSE)

@@ -117,7 +117,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     route: {
       method: 'patch',
       path: '/v1/cluster',
-      operationId: 'alterCluster',
+      operationId: 'updateCluster',
       tags: ['cluster'],
       access: 'admin',
       summary: 'Name the cluster',

@@ -30,8 +30,8 @@ const offsetsSchema = z
   .object({
     topic: topicNameSchema,
     partition: partitionNumber,
-    earliest: count('The first retained offset.'),
-    latest: count('The offset that the next record gets.'),
+    logStart: count('The first retained offset.'),
+    highWatermark: count('The offset that the next record gets.'),
     offset: count('The offset that `at` resolves to. Omitted without `at`.').optional(),
   })
   .openapi('Offsets')
@@ -172,14 +172,14 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       if (location !== undefined) return c.body(null, 307, { Location: location })
       const position = plan.get(partition)
       const freshness = { consistency }
-      const [earliest, latest, offset] = await Promise.all([
+      const [logStart, highWatermark, offset] = await Promise.all([
         log.resolve(topic, partition, { kind: 'earliest' }, freshness),
         log.resolve(topic, partition, { kind: 'latest' }, freshness),
         at === undefined || position === undefined
           ? undefined
           : new PositionSearch(c.env, topic, undefined).offsetOf(partition, position, freshness),
       ])
-      const body = { topic: topic.name, partition, earliest, latest }
+      const body = { topic: topic.name, partition, logStart, highWatermark }
       return c.json(offset === undefined ? body : { ...body, offset }, 200)
     },
   }),

@@ -71,7 +71,7 @@ const ownFields = z.object({
     .string()
     .optional()
     .describe(
-      'With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.',
+      'With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that API key owns the schedule. Otherwise the caller does.',
     ),
 })
 
@@ -82,7 +82,7 @@ const scheduleInputSchema = z.strictObject({ ...ownFields.shape, ...recordShape 
 
 const moveSchema = z
   .strictObject(dueShape)
-  .openapi('ScheduleMove', { description: 'One of `delay` and `at`.' })
+  .openapi('ScheduleChange', { description: 'One of `delay` and `at`.' })
 
 const scheduleSchema = z
   .object({
@@ -256,7 +256,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     route: {
       method: 'patch',
       path: '/v1/topics/{topic}/schedules/{schedule}',
-      operationId: 'moveSchedule',
+      operationId: 'updateSchedule',
       tags: ['schedules'],
       access: 'produce-keys',
       summary: 'Change when a schedule is due',

@@ -194,7 +194,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     route: {
       method: 'patch',
       path: '/v1/topics/{topic}',
-      operationId: 'alterTopic',
+      operationId: 'updateTopic',
       tags: ['topics'],
       access: 'manage',
       summary: 'Change a topic’s settings or add partitions',

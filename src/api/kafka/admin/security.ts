@@ -7,7 +7,7 @@ import { KafkaError } from '../wire/errors.ts'
 function noAcls(): never {
   throw new KafkaError(
     'SECURITY_DISABLED',
-    'Synod has no ACLs: each key has its own grants. See them with `synod api-key list`, and change them with `synod api-key set`.',
+    'Synod has no ACLs: each API key has its own grants. See them with `synod api-key list`, and change them with `synod api-key set`.',
   )
 }
 
@@ -33,7 +33,7 @@ export const SECURITY_APIS = [
     handle({ users }, call) {
       const missing = new KafkaError(
         'RESOURCE_NOT_FOUND',
-        'The users of Synod are its keys. See `synod api-key list`.',
+        'The users of Synod are its API keys. See `synod api-key list`.',
       )
       const failure = call.failure(missing)
       return { errorMessage: null, results: (users ?? []).map(({ name }) => ({ user: name, ...failure })) }

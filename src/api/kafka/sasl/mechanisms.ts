@@ -65,7 +65,8 @@ function scram(algorithm: ScramHash): SaslStep {
       const proof = { keyId, algorithm, messages, proof: Buffer.from(proofText, 'base64') }
       await connection.authenticate({ authorization: undefined, scram: proof })
       const verifiers = caller.ports.access.key(keyId)?.scram
-      if (verifiers === undefined) throw new SynodError('unauthenticated', `The key ${keyId} was revoked.`)
+      if (verifiers === undefined)
+        throw new SynodError('unauthenticated', `The API key ${keyId} was revoked.`)
       return { text: `v=${serverSignature(verifiers, proof).toString('base64')}` }
     }
     return { text: challenge, next }

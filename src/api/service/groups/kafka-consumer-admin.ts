@@ -120,7 +120,7 @@ export async function changeKafkaSettings(
   const ref = kafkaGroupRef(caller, name)
   await ports.kafkaConsumers.configure(ref, changes)
   const path = `kafka/groups/${encodeURIComponent(name)}`
-  auditSuccess(caller, { operationId: 'alterGroup', path, changes: new Map(Object.entries(changes)) })
+  auditSuccess(caller, { operationId: 'updateGroup', path, changes: new Map(Object.entries(changes)) })
 
   const { leaseMs, maxAttempts } = shareQueueConfig((await ports.kafkaConsumers.lookUp(ref)).settings)
   const config = {

@@ -115,13 +115,13 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
     const topic = await findTopic(caller, webhook.topic)
     const ref = groupRefOf(caller, { topic, name: webhook.name })
     const group = await readGroupStatus(caller, ref)
-    const hasFailure = group.waiting + group.parked > 0
-    const reasonAmong = async (state: 'waiting' | 'parked') => {
+    const hasFailure = group.delayed + group.parked > 0
+    const reasonAmong = async (state: 'delayed' | 'parked') => {
       const { errors, open } = await ports.groups.errors(ref, state)
       meter.payScan(open)
       return errors.find(({ reason }) => reason !== undefined)?.reason
     }
-    const failure = hasFailure ? ((await reasonAmong('waiting')) ?? (await reasonAmong('parked'))) : undefined
+    const failure = hasFailure ? ((await reasonAmong('delayed')) ?? (await reasonAmong('parked'))) : undefined
     return { verdict: stoppedVerdict(webhook) ?? group.verdict, group, failure }
   } catch (error) {
     ignoreExpected(error)
@@ -138,7 +138,7 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
 
 function stoppedVerdict({ whyStopped, owner }: WebhookInfo): GroupVerdict | undefined {
   if (whyStopped === undefined) return undefined
-  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: ${sh`synod api-key take-over KEY ${owner.group}`}`
+  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let an API key take it over: ${sh`synod api-key take-over KEY ${owner.group}`}`
   return { state: 'blocked', level: GROUP_STATES.blocked.level, message }
 }
 

@@ -100,7 +100,8 @@ async function remove(name: string, { cluster, json }: ClientOptions, output: Ou
   const wasLast = await hasNoOtherCredentials(cluster, name)
   const issuer = await dataOf(cluster.api.DELETE(ISSUER, { params: { path: { issuer: name } } }))
   output.line(json === true ? JSON.stringify(issuer) : `Removed the issuer ${outColors.bold(name)}.`)
-  if (wasLast) output.note(warningText('No key and no issuer is left. A cluster on loopback is open again.'))
+  if (wasLast)
+    output.note(warningText('No API key and no issuer is left. A cluster on loopback is open again.'))
   warnOfEndedWork(issuer.ended, `issuer:${name}`, output)
   warnIfBehind(issuer, 'still accepts the issuer, so stop it', output)
 }

@@ -46,7 +46,7 @@ Grants:
   transact:IDS    use Kafka's transactional ids, even if another key owns them
   observe         see brokers, operations, metrics and the settings of topics
   operate         observe, move partitions, and drain and remove brokers
-  admin           everything, including keys
+  admin           everything, including API keys
 TOPICS, GROUPS and IDS are a name, or a prefix with an asterisk: 'read:orders-*'.
 read and produce can be limited to a record key or a prefix, percent-encoded:
   read:orders/ada   'produce:orders/eu.*'   read:orders/ada%40example.com
@@ -76,7 +76,7 @@ Only the secret goes to standard output. Examples:
   synod api-key create ops --grant admin --config broker.yaml > ops.key
   export SYNOD_API_KEY=$(synod api-key create shop --grant 'produce:orders-*' --expires 90d)`
 const NO_ADMINISTRATOR =
-  'No key has the grant admin, so no key can manage the others. The cluster secret can create one:\n' +
+  'No API key has the grant admin, so no key can manage the others. The cluster secret can create one:\n' +
   '  synod api-key create ops --grant admin --config broker.yaml   (for synod dev: --data FOLDER)'
 
 interface TokenOptions extends ClientOptions {
@@ -86,54 +86,54 @@ interface TokenOptions extends ClientOptions {
 }
 
 const TOKEN_HELP = `
-A token never allows more than its key, and stops working when the key is revoked.
+A token never allows more than its API key, and stops working when the key is revoked.
 Only the token goes to standard output. Examples:
   synod token create --grant 'read:news.*' --subject ada --expires 15m
   synod token create --grant read:orders/ada   # only the records with the key ada`
 
 export function addKey(program: Command, output: Output): void {
-  const key = program.command('api-key').description('create, list, change and revoke keys')
+  const key = program.command('api-key').description('create, list, change and revoke API keys')
   const subcommand = (name: string, description: string) =>
     withAdminOptions(key.command(name).description(description))
 
-  subcommand('create', 'create a key and print its secret')
+  subcommand('create', 'create an API key and print its secret')
     .argument('<name>', 'a label for people, such as the name of a program')
-    .addOption(grantOption('--grant', 'what the key allows').makeOptionMandatory())
+    .addOption(grantOption('--grant', 'what the API key allows').makeOptionMandatory())
     .option(...EXPIRES_OPTION)
     .addOption(limitOption())
     .addHelpText('after', CREATE_HELP)
     .action((name: string, options: KeyOptions) => create(name, options, output))
-  subcommand('list', 'list the keys').action((options: ClientOptions) => list(options, output))
-  subcommand('show', 'show a key, without its secret')
+  subcommand('list', 'list the API keys').action((options: ClientOptions) => list(options, output))
+  subcommand('show', 'show an API key, without its secret')
     .argument(...KEY_ARGUMENT)
     .action((text: string, options: ClientOptions) => show(text, options, output))
-  subcommand('set', 'change a key; the key `anonymous` stands for callers without credentials')
+  subcommand('set', 'change an API key; the key `anonymous` stands for callers without credentials')
     .argument(...KEY_ARGUMENT)
     .addOption(grantOption('--grant', 'replace all grants').conflicts(['addGrant', 'removeGrant']))
     .addOption(grantOption('--add-grant', 'add a grant'))
     .addOption(grantOption('--remove-grant', 'remove a grant'))
     .option(...EXPIRES_OPTION)
     .addOption(limitOption())
-    .option('--name <name>', 'rename the key')
+    .option('--name <name>', 'rename the API key')
     .addHelpText('after', GRANTS_HELP)
     .action((text: string, options: AlterOptions) => alter(text, options, output))
-  subcommand('take-over', 'give a key the work of another owner')
+  subcommand('take-over', 'give an API key the work of another owner')
     .argument(...KEY_ARGUMENT)
-    .argument('<owner>', 'another key, or api-key:ID if it is revoked, issuer:NAME, or anonymous')
+    .argument('<owner>', 'another API key, or api-key:ID if it is revoked, issuer:NAME, or anonymous')
     .action((text: string, owner: string, options: ClientOptions) => takeOver(text, owner, options, output))
   subcommand(
     'revoke',
-    'revoke a key and its tokens, and end its connections, transactions, schedules and webhooks',
+    'revoke an API key and its tokens, and end its connections, transactions, schedules and webhooks',
   )
     .argument(...KEY_ARGUMENT)
-    .option('--yes', 'confirm the revocation of the last key with the grant admin')
+    .option('--yes', 'confirm the revocation of the last API key with the grant admin')
     .action((text: string, options: ClientOptions & { yes?: boolean }) => revoke(text, options, output))
 }
 
 export function addToken(program: Command, output: Output): void {
   const token = program.command('token').description('create short-lived tokens')
-  withClientOptions(token.command('create').description('create a token from the key in SYNOD_API_KEY'))
-    .addOption(grantOption('--grant', 'allow only this, instead of all that the key allows'))
+  withClientOptions(token.command('create').description('create a token from the API key in SYNOD_API_KEY'))
+    .addOption(grantOption('--grant', 'allow only this, instead of all that the API key allows'))
     .option('--subject <name>', 'the user of the token, for the audit log')
     .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationArgument)
     .addHelpText('after', TOKEN_HELP)
@@ -158,24 +158,24 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
   const created = await dataOf(cluster.api.POST('/v1/api-keys', { body }))
   if (options.json === true) output.line(JSON.stringify(created))
   else {
-    output.note(`Created the key ${errorColors.bold(name)}.`)
+    output.note(`Created the API key ${errorColors.bold(name)}.`)
     output.note(fieldsText([['id', created.id], ...rightsFields(created)], errorColors))
     output.note(
       'Its secret is shown only this once. Commands read it from SYNOD_API_KEY or SYNOD_API_KEY_FILE.',
     )
     output.line(outColors.cyan(created.secret))
   }
-  if (isFirst) output.note(warningText('This is the first key. From now on, every request needs one.'))
+  if (isFirst) output.note(warningText('This is the first API key. From now on, every request needs one.'))
   if (isFirst && !isAdministrator(created)) output.note(warningText(NO_ADMINISTRATOR))
   warnOfEndedWork(created.ended, ANONYMOUS, output)
-  warnIfBehind(created, 'does not know the key yet', output)
+  warnIfBehind(created, 'does not know the API key yet', output)
 }
 
 async function list({ cluster, json }: ClientOptions, output: Output): Promise<void> {
   const keys = await listApiKeys(cluster)
   if (json === true) output.line(JSON.stringify({ apiKeys: keys }))
   else if (keys.some(isRealKey)) output.line(keysTable(keys))
-  else output.note('There are no keys. To create the first one: synod api-key create ops --grant admin')
+  else output.note('There are no API keys. To create the first one: synod api-key create ops --grant admin')
 }
 
 async function show(text: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
@@ -196,14 +196,14 @@ async function takeOver(text: string, from: string, { cluster, json }: ClientOpt
           findKey(
             keys,
             from,
-            ' For a revoked key, write api-key:ID, as the lists of schedules and webhooks do.',
+            ' For a revoked API key, write api-key:ID, as the lists of schedules and webhooks do.',
           ),
         )
   const request = { params: { path: { owner } }, body: { apiKeyId: key.id } }
   const work = await dataOf(cluster.api.POST('/v1/owners/{owner}/transfer', request))
   if (json === true) output.line(JSON.stringify(work))
   else if (ownedText(work) === '') output.line(`${owner} owns no schedules, webhooks or dead letters.`)
-  else output.line(`The key ${outColors.bold(key.name)} has taken over ${ownedText(work)}.`)
+  else output.line(`The API key ${outColors.bold(key.name)} has taken over ${ownedText(work)}.`)
 }
 
 function ownerNameOf(key: Key): string {
@@ -222,7 +222,7 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
   const before = data!
   const unknown = removeGrant?.find((each) => !before.grants.includes(each))
   if (unknown !== undefined)
-    throw new CommandError(EXIT.refused, `The key ${before.name} does not have the grant ${unknown}.`, {
+    throw new CommandError(EXIT.refused, `The API key ${before.name} does not have the grant ${unknown}.`, {
       hint: `Its grants are: ${before.grants.join(' ') || 'none'}`,
     })
   const kept = before.grants.filter((each) => removeGrant?.includes(each) !== true)
@@ -235,7 +235,7 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
   const body = given({ name, grants, limits, expiresAt: expires === 'never' ? null : expires })
   const key = await dataOf(cluster.api.PATCH('/v1/api-keys/{apiKey}', { params, headers, body }))
   if (options.json === true) output.line(JSON.stringify(key))
-  else output.line(`Changed the key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
+  else output.line(`Changed the API key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
   if (isLastAdministrator(before, keys) && !isAdministrator(key)) output.note(warningText(NO_ADMINISTRATOR))
   warnOfEndedWork(key.ended, ownerNameOf(key), output)
   warnIfBehind(key, 'still applies the old grants', output)
@@ -249,19 +249,19 @@ async function revoke(
   const keys = await listApiKeys(options.cluster)
   const found = findKey(keys, text)
   if (isLastAdministrator(found, keys) && options.yes !== true)
-    throw new CommandError(EXIT.usage, `${found.name} is the last key with the grant admin.`, {
+    throw new CommandError(EXIT.usage, `${found.name} is the last API key with the grant admin.`, {
       hint: 'Create its successor first, or confirm with --yes.',
     })
   const key = await dataOf(
     options.cluster.api.DELETE('/v1/api-keys/{apiKey}', { params: { path: { apiKey: found.id } } }),
   )
   if (options.json === true) output.line(JSON.stringify(key))
-  else output.line(`Revoked the key ${outColors.bold(key.name)} (${key.id}) and its tokens.`)
+  else output.line(`Revoked the API key ${outColors.bold(key.name)} (${key.id}) and its tokens.`)
   if (keys.filter(isRealKey).length === 1)
-    output.note(warningText('No key is left. A cluster on loopback without an issuer is open again.'))
+    output.note(warningText('No API key is left. A cluster on loopback without an issuer is open again.'))
   else if (isLastAdministrator(found, keys)) output.note(warningText(NO_ADMINISTRATOR))
   warnOfEndedWork(key.ended, `api-key:${key.id}`, output)
-  warnIfBehind(key, 'still accepts the key, so stop it', output)
+  warnIfBehind(key, 'still accepts the API key, so stop it', output)
 }
 
 function isAdministrator({ grants, expiresAt }: Key): boolean {
@@ -278,12 +278,12 @@ function findKey(keys: readonly Key[], text: string, advice = ''): Key {
   const byId = KEY_ID.test(wanted) ? keys.filter(({ id }) => id === wanted) : []
   const [key, ...others] = byId.length > 0 ? byId : keys.filter(({ name }) => name === wanted)
   if (key === undefined)
-    throw new CommandError(EXIT.refused, `No key has the id or name '${wanted}'.`, {
-      hint: `List the keys with \`synod api-key list\`.${advice}`,
+    throw new CommandError(EXIT.refused, `No API key has the id or name '${wanted}'.`, {
+      hint: `List the API keys with \`synod api-key list\`.${advice}`,
     })
   if (others.length === 0) return key
   const choices = [key, ...others].map(({ id, createdAt }) => `  ${id}  created ${createdAt}`)
-  throw new CommandError(EXIT.usage, `${choices.length} keys have the name '${wanted}'.`, {
+  throw new CommandError(EXIT.usage, `${choices.length} API keys have the name '${wanted}'.`, {
     hint: ['Use one of their ids:', ...choices].join('\n'),
   })
 }

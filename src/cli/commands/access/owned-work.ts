@@ -38,6 +38,6 @@ export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, out
   if (stopped === '') return
   output.note(warningText(`This has stopped ${stopped}.`))
   output.note(
-    sh`What has stopped keeps its data. To let another key continue it: synod api-key take-over KEY ${owner}`,
+    sh`What has stopped keeps its data. To let another API key continue it: synod api-key take-over KEY ${owner}`,
   )
 }

@@ -20,10 +20,10 @@ export function addWhoami(program: Command, output: Output): void {
 
 function callerText(caller: Schemas['Caller'], url: string): string {
   const { principal, name, grants, isOpen } = caller
-  if (isOpen) return `The cluster at ${url} is open: it has no keys, and every caller may do everything.`
+  if (isOpen) return `The cluster at ${url} is open: it has no API keys, and every caller may do everything.`
   if (principal === CLUSTER_SECRET) return `You are an administrator at ${url}, by the cluster secret.`
   if (principal === ANONYMOUS)
-    return `You are anonymous at ${url}, with ${grants.length === 0 ? 'no grants' : grants.join(' ')}. To use a key, set SYNOD_API_KEY or SYNOD_API_KEY_FILE.`
+    return `You are anonymous at ${url}, with ${grants.length === 0 ? 'no grants' : grants.join(' ')}. To use an API key, set SYNOD_API_KEY or SYNOD_API_KEY_FILE.`
   return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller), ['left now', limitsText(caller.remaining) || undefined]])}${rulesText(caller)}`
 }
 

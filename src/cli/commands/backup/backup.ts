@@ -30,7 +30,7 @@ Variables for S3:
 
 const CREATE_HELP = `
 A backup has the records, the settings of topics, the groups, the schedules,
-the webhooks, and the keys and issuers. It lacks the brokers' settings and
+the webhooks, and the API keys and issuers. It lacks the brokers' settings and
 secrets, the audit log, open transactions, what brokers remember to detect a
 producer's retries, and the secrets and header values of webhooks.`
 
@@ -57,7 +57,7 @@ export function addBackup(program: Command, output: Output): void {
 
   withAdminOptions(
     subcommand('create', 'take a backup; it writes only what the target lacks')
-      .option('--topics <patterns>', "only these topics, such as 'orders*,users', and no keys", commaList)
+      .option('--topics <patterns>', "only these topics, such as 'orders*,users', and no API keys", commaList)
       .option('--keep <count>', 'then delete all but this many backups of this cluster', countUpTo(Infinity))
       .option('--full', 'write all records again, even those that the target has'),
   )
@@ -76,16 +76,16 @@ export function addBackup(program: Command, output: Output): void {
     .option('--json', 'print JSON')
     .action((target: string, options: VerifyOptions) => verify(target, options, output))
   withAdminOptions(
-    subcommand('restore', 'bring back topics with their offsets and groups, and keys')
+    subcommand('restore', 'bring back topics with their offsets and groups, and API keys')
       .option('--backup <which>', `${WHICH} (default: the newest)`)
       .option(
         '--api-keys <which>',
-        'all, none, or names and ids of keys and issuers; without it, they are listed',
+        'all, none, or names and ids of API keys and issuers; without it, they are listed',
         commaList,
       )
       .option('--topics <patterns>', "only these topics, such as 'orders*,users'", commaList)
       .addOption(
-        new Option('--only-api-keys', 'restore the chosen keys, and no topics').conflicts([
+        new Option('--only-api-keys', 'restore the chosen API keys, and no topics').conflicts([
           'topics',
           'rename',
           'until',

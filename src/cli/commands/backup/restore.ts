@@ -80,7 +80,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     const failed = namesText(outcome.failed.map(({ name }) => name))
     throw withAdvice(
       error,
-      `The topics are restored${outcome.failed.length === 0 ? '' : `, except ${failed}`}. For the keys, run this with --config if need be: ${again}`,
+      `The topics are restored${outcome.failed.length === 0 ? '' : `, except ${failed}`}. For the API keys, run this with --config if need be: ${again}`,
     )
   })
   print(outcome, access)
@@ -157,7 +157,7 @@ function chosenAccess(
       EXIT.usage,
       unknown === undefined
         ? 'Choose which of these may work again. Some may have been revoked since the backup.'
-        : `The backup has no key or issuer ${unknown}.`,
+        : `The backup has no API key or issuer ${unknown}.`,
       { hint: 'Nothing was restored. Add --api-keys all, --api-keys none, or --api-keys NAME,NAME.' },
     )
   }
@@ -174,9 +174,13 @@ function chosenAccess(
 
 function checkAdministrator({ grants }: { readonly grants: readonly string[] }): void {
   if (!grants.includes('admin'))
-    throw new CommandError(EXIT.refused, 'Restoring keys needs the grant admin, so nothing was restored.', {
-      hint: 'Use another key or --config, or add --api-keys none.',
-    })
+    throw new CommandError(
+      EXIT.refused,
+      'Restoring API keys needs the grant admin, so nothing was restored.',
+      {
+        hint: 'Use another API key or --config, or add --api-keys none.',
+      },
+    )
 }
 
 /** `--until` restores from the first backup after that time. This warns if it lacks records that the backup before that time still has. */

@@ -24,7 +24,7 @@ const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFix
 function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: number): string {
   const others = [
     ...Object.entries(LISTS).map(([word, field]) => [totalOf(topics, field), word] as const),
-    [keyCount, 'key'] as const,
+    [keyCount, 'API key'] as const,
     [issuerCount, 'issuer'] as const,
   ]
   return [
@@ -78,7 +78,7 @@ export function backupsText(backups: readonly BackupSummary[]): string {
   // If the backups are of several clusters, show their ids too, because clusters can have the same name.
   const areSeveral = backups.some(({ cluster }) => cluster.id !== backups[0]!.cluster.id)
   return table(
-    ['backup', 'taken', 'cluster', 'topics', 'records', 'keys', 'size'],
+    ['backup', 'taken', 'cluster', 'topics', 'records', 'API keys', 'size'],
     backups.map(({ id, createdAt, cluster, selection, topics, omitted, keys }) => [
       id + (omitted === undefined ? '' : ' (incomplete)'),
       relativeText(createdAt),
@@ -97,7 +97,7 @@ export function detailsText(backup: BackupSummary): string {
   const fields = fieldsText([
     ['contents', contentsText(topics, keys.length, issuers.length)],
     ['NOT saved', listed(backup.omitted?.map(({ name }) => name) ?? [])],
-    ['keys', listed(keys.map(({ name }) => name))],
+    ['API keys', listed(keys.map(({ name }) => name))],
     ['issuers', listed(issuers)],
   ])
   return `${backupTitle(backup)}\n${fields}\n\n${topicsTable(topics, 'size', ({ bytes }) => bytesText(bytes))}`
@@ -152,7 +152,7 @@ export function accessText(
           ),
         ]
   return [
-    ...tableOf(['key', 'id', 'grants', ''], keyRows),
+    ...tableOf(['API key', 'id', 'grants', ''], keyRows),
     ...tableOf(['issuer', 'kind', 'of', ''], issuerRows),
   ].join('\n\n')
 }
@@ -190,7 +190,7 @@ export function restoredText(
     until !== undefined &&
       isDryRun &&
       'These counts include the later ones, since a dry run reads no records.',
-    !isDryRun && keys.length + issuers.length === 0 && 'No key was restored.',
+    !isDryRun && keys.length + issuers.length === 0 && 'No API key was restored.',
   ]
   return [
     topics.length > 0 &&

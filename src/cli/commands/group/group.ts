@@ -90,10 +90,8 @@ async function list(
   output: Output,
 ): Promise<void> {
   const load = (page: object) => {
-    const query = { prefix, ...page }
-    return topic === undefined
-      ? dataOf(cluster.api.GET('/v1/groups', { params: { query } }))
-      : dataOf(cluster.api.GET('/v1/topics/{topic}/groups', { params: { path: { topic }, query } }))
+    const query = { prefix, ...(topic !== undefined && { topic }), ...page }
+    return dataOf(cluster.api.GET('/v1/groups', { params: { query } }))
   }
   const groups: Schemas['GroupSummary'][] = []
   let isIncomplete = false

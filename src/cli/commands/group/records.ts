@@ -1,11 +1,16 @@
-// The commands that list the running, waiting and parked records of a group, and act on them.
+// The commands that list the running, delayed and parked records of a group, and act on them.
 import { Option } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from 'synod-client/api'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { listText, plural } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
-import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../../services/groups/port/status.ts'
+import {
+  RECORD_ACTIONS,
+  RECORD_STATES,
+  type RecordAction,
+  type RecordState,
+} from '../../../services/groups/port/status.ts'
 import { groupPath } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -15,34 +20,30 @@ import { confirmationNeeded } from '../../client/deletions.ts'
 import { GROUP_ROUTE, print, title, type AddSubcommand, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText } from './text.ts'
 
-/** Maps the values of --state to the API's names. The command says "running" where the API says "leased". */
-const STATES = { running: 'leased', leased: 'leased', waiting: 'waiting', parked: 'parked' } as const
-const WORDS = { leased: 'running', waiting: 'waiting', parked: 'parked' } as const
-
 const REASONS_SHOWN = 5
 
 const ACTIONS = {
-  retry: { help: 'make waiting records due now', done: 'Retrying' },
-  park: { help: 'set waiting or running records aside, so that others can pass', done: 'Parked' },
+  retry: { help: 'make delayed records due now', done: 'Retrying' },
+  park: { help: 'set delayed or running records aside, so that others can pass', done: 'Parked' },
   replay: { help: 'deliver parked records again, starting at attempt 1', done: 'Replayed' },
   dismiss: { help: 'treat parked records as done', done: 'Dismissed' },
 } as const
 
 interface Selection {
-  readonly state?: keyof typeof STATES | undefined
+  readonly state?: RecordState | undefined
   readonly error?: string | undefined
   readonly all?: boolean | undefined
   readonly yes?: boolean | undefined
 }
 
 export function addRecordCommands(add: AddSubcommand): void {
-  const state = (help: string, words = Object.keys(STATES)) =>
+  const state = (help: string, words: readonly RecordState[] = RECORD_STATES) =>
     new Option('--state <state>', help).choices(words)
   const error = () => new Option('--error <text>', 'only records with this error; ids and numbers may differ')
-  add('records', 'list the running, waiting and parked records', list)
+  add('records', 'list the running, delayed and parked records', list)
     .addOption(state('only records in this state'))
     .addOption(error())
-  add('errors', 'count the waiting and parked records by their last error', errors)
+  add('errors', 'count the delayed and parked records by their last error', errors)
   for (const action of Object.keys(ACTIONS) as RecordAction[]) {
     const command = add(action, ACTIONS[action].help, (run: GroupRun<Selection>, ids: string[]) =>
       act(run, action, ids),
@@ -53,7 +54,7 @@ export function addRecordCommands(add: AddSubcommand): void {
     if (action === 'dismiss')
       command.option('--yes', 'confirm --all, or an --error that also takes similar ones')
     if (action === 'park')
-      command.addOption(state('for --all and --error (default: waiting)', ['waiting', 'running', 'leased']))
+      command.addOption(state('for --all and --error (default: delayed)', ['delayed', 'running']))
   }
 }
 
@@ -61,14 +62,14 @@ export function addRecordCommands(add: AddSubcommand): void {
 async function list(run: GroupRun<Selection>): Promise<void> {
   const { json, output, error } = run
   const counts: string[] = []
-  for (const state of run.state === undefined ? (Object.keys(WORDS) as RecordState[]) : [STATES[run.state]]) {
+  for (const state of run.state === undefined ? RECORD_STATES : [run.state]) {
     let count = 0
     for await (const item of unfinished(run, state)) {
       count++
       output.line(json === true ? `{"state":"${state}",${item.slice(1)}` : itemText(item, state))
       await output.drained()
     }
-    counts.push(plural(count, `${WORDS[state]} record`))
+    counts.push(plural(count, `${state} record`))
   }
   const all = listText(counts)
   if (json !== true) output.note(`The ${title(run)} has ${all}${error ? ' with this error' : ''}.`)
@@ -90,7 +91,7 @@ function itemText(item: string, state: RecordState): string {
   const missing = trimmed ? 'trimmed' : hidden && 'you may not read it'
   const content = missing ? `${partition}@${offset} (${missing})` : recordText(item)
   const why =
-    reason === undefined ? '' : `${state === 'leased' ? '; it last failed with' : ''}: ${reasonText(reason)}`
+    reason === undefined ? '' : `${state === 'running' ? '; it last failed with' : ''}: ${reasonText(reason)}`
   return `${content}\n${outColors.dim(`  ${progressText(record, state)}${why}`)}`
 }
 
@@ -100,14 +101,14 @@ function progressText(
 ): string {
   const after = attempts === 0 ? '' : ` after ${plural(attempts, 'attempt')}`
   if (state === 'parked') return `parked ${parkedAt}${after}`
-  if (state === 'leased') {
+  if (state === 'running') {
     const time =
       leasedAt === undefined ? '' : ` for ${durationText(Math.max(0, Date.now() - Date.parse(leasedAt)))}`
     return `running${time}${holder === undefined ? '' : ` at ${holder}`}, attempt ${attempts}`
   }
   if (nextAttemptAt === undefined) return 'waiting for an earlier record with its key'
   const inMs = Date.parse(nextAttemptAt) - Date.now()
-  return `waiting, due ${inMs > 0 ? `in ${durationText(inMs)}` : 'now'}${after && `,${after}`}`
+  return `delayed, due ${inMs > 0 ? `in ${durationText(inMs)}` : 'now'}${after && `,${after}`}`
 }
 
 async function errors(run: GroupRun): Promise<void> {
@@ -115,7 +116,7 @@ async function errors(run: GroupRun): Promise<void> {
     dataOf(
       run.cluster.api.GET(`${GROUP_ROUTE}/errors`, { params: { path: groupPath(run), query: { state } } }),
     )
-  const found = { waiting: await load('waiting'), parked: await load('parked') }
+  const found = { delayed: await load('delayed'), parked: await load('parked') }
   const rows = Object.entries(found).flatMap(([state, { items, total }]) => {
     const rest = items.reduce((left, { count }) => left - count, total)
     return [
@@ -128,7 +129,7 @@ async function errors(run: GroupRun): Promise<void> {
     ]
   })
   const text = table(['state', 'records', 'error'], rows)
-  print(run, found, rows.length === 0 ? `No record of ${title(run)} is waiting or parked.` : text)
+  print(run, found, rows.length === 0 ? `No record of ${title(run)} is delayed or parked.` : text)
   if (rows.length > 0 && run.json !== true)
     run.output.note(
       sh`To see the records of one error: synod group records ${run.topic} ${run.name} --error 'TEXT'`,
@@ -152,17 +153,17 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
       { hint },
     )
   if (action === 'dismiss' && records.length === 0 && run.yes !== true) await checkDismissal(run)
-  const state = run.state === undefined ? RECORD_ACTIONS[action][0] : STATES[run.state]
+  const state = run.state === undefined ? RECORD_ACTIONS[action][0] : run.state
   const body = records.length > 0 ? { action, records } : given({ action, state, error })
   const result = await dataOf(
     run.cluster.api.POST(`${GROUP_ROUTE}/records`, { params: { path: groupPath(run) }, body }),
   )
-  const states = RECORD_ACTIONS[action].map((each) => WORDS[each]).join(' or ')
+  const states = RECORD_ACTIONS[action].map((each) => each).join(' or ')
   if (result.changed === 0 && !all) {
     const why =
       error === undefined
         ? `${records.join(', ')} ${records.length === 1 ? 'is' : 'are'} not ${states}`
-        : `no ${WORDS[state]} record has this error`
+        : `no ${state} record has this error`
     throw new CommandError(EXIT.refused, `Nothing was changed: ${why}.`, { hint })
   }
   print(run, result, `${ACTIONS[action].done} ${plural(result.changed, 'record')}.`)

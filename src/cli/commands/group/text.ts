@@ -22,10 +22,10 @@ export function groupListText(groups: readonly Schemas['GroupSummary'][]): strin
       group.name,
       group.mode,
       groupStateText(group.verdict).toLowerCase(),
-      group.mode === 'queue' ? '-' : numberText(group.members),
+      group.mode === 'queue' ? '-' : numberText(group.memberCount),
       group.unknownPartitions > 0 ? '?' : numberText(group.lag),
       group.lagMs === 0 ? '-' : durationText(group.lagMs),
-      ...[group.leased, group.waiting, group.parked].map(numberText),
+      ...[group.running, group.delayed, group.parked].map(numberText),
       `${durationText(Math.max(0, Date.now() - Date.parse(group.usedAt)))} ago`,
     ])
   return table(
@@ -38,7 +38,7 @@ export function groupListText(groups: readonly Schemas['GroupSummary'][]): strin
       'lag',
       'oldest',
       'running',
-      'waiting',
+      'delayed',
       'parked',
       'last used',
     ],
@@ -47,10 +47,10 @@ export function groupListText(groups: readonly Schemas['GroupSummary'][]): strin
 }
 
 export function statusText(group: GroupStatus, deadLetters = ''): string {
-  const members = group.members.map(({ member, partitions, leased, heardMs }) => [
+  const members = group.members.map(({ member, partitions, running, heardMs }) => [
     member,
     partitions.length === 0 ? 'none (standby)' : partitions.join(','),
-    numberText(leased),
+    numberText(running),
     `${durationText(heardMs)} ago`,
   ])
   const sections = [
@@ -58,7 +58,7 @@ export function statusText(group: GroupStatus, deadLetters = ''): string {
     [...stateLines(group)].join('\n'),
     deadLetters,
     partitionTable(group),
-    members.length === 0 ? '' : table(['member', 'partitions', 'leased', 'last heard'], members),
+    members.length === 0 ? '' : table(['member', 'partitions', 'running', 'last heard'], members),
   ]
   return sections.filter((section) => section !== '').join('\n\n')
 }
@@ -94,12 +94,12 @@ function partitionTable({ mode, partitions }: GroupStatus): string {
       each.releaseInMs === undefined ? '' : ` (hands over within ${durationText(each.releaseInMs)})`
     return [
       ...[each.partition, each.nextOffset, each.highWatermark ?? '?'].map(String),
-      ...[each.lag, each.leased, each.parked].map(numberText),
-      mode === 'queue' ? numberText(each.waiting) : `${each.owner ?? '-'}${handover}`,
+      ...[each.lag, each.running, each.parked].map(numberText),
+      mode === 'queue' ? numberText(each.delayed) : `${each.owner ?? '-'}${handover}`,
     ]
   })
-  const last = mode === 'queue' ? 'waiting' : 'owner'
-  return table(['partition', 'next offset', 'high watermark', 'lag', 'leased', 'parked', last], rows)
+  const last = mode === 'queue' ? 'delayed' : 'owner'
+  return table(['partition', 'next offset', 'high watermark', 'lag', 'running', 'parked', last], rows)
 }
 
 export function verdictText(verdict: GroupStatus['verdict']): string {
@@ -108,7 +108,7 @@ export function verdictText(verdict: GroupStatus['verdict']): string {
 
 /** Yields lines on the group's health, its slow or stuck records, and the commands that help. */
 function* stateLines(group: GroupStatus): Generator<string> {
-  const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
+  const { topic, name, verdict, longestRunning, paused, delayed, parked, partitions } = group
   yield verdictText(verdict)
   if (longestRunning !== undefined) {
     const { record, runningMs, holder } = longestRunning
@@ -121,7 +121,7 @@ function* stateLines(group: GroupStatus): Generator<string> {
     yield `Partition ${partition} is stuck at offset ${nextOffset} after ${plural(stuck.attempts, 'attempt')}${why}`
     yield sh`  To set the record aside: synod group park ${topic} ${name} ${partition}@${nextOffset}`
   }
-  if (waiting + parked > 0)
+  if (delayed + parked > 0)
     yield sh`To see why records wait or are parked: synod group errors ${topic} ${name}`
 }
 
@@ -151,10 +151,10 @@ export function seekText(
   return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
 }
 
-function seekEffect(records: number, waiting = 0): string {
+function seekEffect(records: number, delayed = 0): string {
   if (records === 0) return 'same position'
   if (records < 0) return `repeats ${plural(-records, 'record')}`
-  return `skips ${plural(records, 'record')}${waiting === 0 ? '' : ` and ${plural(waiting, 'waiting record')}`}`
+  return `skips ${plural(records, 'record')}${delayed === 0 ? '' : ` and ${plural(delayed, 'delayed record')}`}`
 }
 
 export function numberText(count: number | undefined): string {

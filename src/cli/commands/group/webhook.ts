@@ -64,7 +64,7 @@ export function addWebhook(program: Command, output: Output): void {
     .addHelpText('after', SECRET_HELP)
   add('pause', 'stop sending records', (run: GroupRun) => setPaused(run, true))
   add('resume', 'continue sending records', (run: GroupRun) => setPaused(run, false))
-  add('replay', 'send all parked records again, and the waiting ones now', replay)
+  add('replay', 'send all parked records again, and the delayed ones now', replay)
   add('delete', 'delete a webhook and its position', remove).option('--yes', 'confirm the deletion')
 }
 
@@ -92,14 +92,12 @@ async function list(
   { cluster, json }: ClientOptions,
   output: Output,
 ): Promise<void> {
-  const load = (query: object) =>
-    topic === undefined
-      ? dataOf(cluster.api.GET('/v1/webhooks', { params: { query } }))
-      : dataOf(
-          cluster.api.GET('/v1/topics/{topic}/webhooks', {
-            params: { path: { topic: checkedSegment(topic) }, query },
-          }),
-        )
+  const load = (page: object) =>
+    dataOf(
+      cluster.api.GET('/v1/webhooks', {
+        params: { query: { ...(topic !== undefined && { topic }), ...page } },
+      }),
+    )
   const webhooks = await allItems(load)
   // Show only the origin of each URL, because the path is often long, and sometimes a credential.
   const rows = webhooks.map((each) => [
@@ -191,12 +189,12 @@ async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
 }
 
 async function replay(run: GroupRun): Promise<void> {
-  const act = async (action: 'replay' | 'retry', state: 'parked' | 'waiting') => {
+  const act = async (action: 'replay' | 'retry', state: 'parked' | 'delayed') => {
     const request = { params: groupParamsOf(run), body: { action, state } }
     return (await dataOf(run.cluster.api.POST(`${GROUP_ROUTE}/records`, request))).changed
   }
-  const [retried, replayed] = [await act('retry', 'waiting'), await act('replay', 'parked')]
-  const text = `Sending ${plural(replayed, 'parked record')} and ${plural(retried, 'waiting record')} again.`
+  const [retried, replayed] = [await act('retry', 'delayed'), await act('replay', 'parked')]
+  const text = `Sending ${plural(replayed, 'parked record')} and ${plural(retried, 'delayed record')} again.`
   print(run, { replayed, retried }, text)
 }
 

@@ -20,7 +20,7 @@ const KEY_SEARCHES_MAX = 8
 /** The fewest records per fetch when a large backlog is split among workers. Smaller deliveries would only mean more log writes. */
 const BACKLOG_SHARE_MIN = 100
 
-/** The helpers that find offsets without a record: `lookahead` checks undelivered offsets, `removals` waiting and parked records. */
+/** The helpers that find offsets without a record: `lookahead` checks undelivered offsets, `removals` delayed and parked records. */
 export interface LogReaders {
   readonly lookahead: Lookahead
   readonly removals: Removals

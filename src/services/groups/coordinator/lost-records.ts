@@ -48,5 +48,5 @@ function triedIn(group: ConsumerGroup, [partition, first, count]: RecordRun): Re
 
 /** Whether a worker ever received this now missing record. Its current lease does not count, as that found nothing to deliver. */
 function wasTried({ state, attempts, delivery }: OpenRecord): boolean {
-  return state === 'leased' ? attempts > 1 : state === 'parked' || attempts > 0 || delivery !== 0
+  return state === 'running' ? attempts > 1 : state === 'parked' || attempts > 0 || delivery !== 0
 }

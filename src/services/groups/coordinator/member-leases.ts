@@ -22,7 +22,7 @@ interface Lease {
   /** When the client will stop working on its partitions, on the `ranMs` clock. Infinity until its broker reports that time. */
   trustEndMs: number
   /** How many unacknowledged records the member held, according to its last heartbeat. */
-  leased: number
+  running: number
   seen: number
   isProven: boolean
   /** The member's removal was proposed. This is never reset, because a proposal that timed out can still be chosen. */
@@ -58,7 +58,7 @@ export class MemberLeases {
   hear(beats: readonly MemberBeat[]): void {
     const ranMs = this.#leadership.time.ranMs()
     const proven = new Set<number>()
-    for (const { group, member, instance, client, leased, seen, trustMs } of beats) {
+    for (const { group, member, instance, client, running, seen, trustMs } of beats) {
       const lease = this.#find(group, member)
       if (lease?.instance !== instance || lease.isExpiring) continue
       lease.seen = seen
@@ -69,7 +69,7 @@ export class MemberLeases {
       if (client === 'silent') continue
       lease.heardAtMs = ranMs
       lease.trustEndMs = Infinity
-      lease.leased = leased
+      lease.running = running
       if (client !== 'proven' || lease.isProven) continue
       lease.isProven = true
       proven.add(group)
@@ -84,7 +84,7 @@ export class MemberLeases {
   }
 
   leasedCount(group: number, member: string): number {
-    return this.#find(group, member)?.leased ?? 0
+    return this.#find(group, member)?.running ?? 0
   }
 
   stateOf(id: MemberId): MemberState {
@@ -122,7 +122,7 @@ export class MemberLeases {
           instance,
           heardAtMs,
           trustEndMs: Infinity,
-          leased: 0,
+          running: 0,
           seen: 0,
           isProven: false,
           isExpiring: false,

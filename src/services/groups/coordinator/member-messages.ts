@@ -27,7 +27,7 @@ export interface MemberBeat extends MemberId {
   /** `silent`: unresponsive, so its lease is not renewed. `proven`: showed a sign of life well after joining. `new`: has not yet. */
   readonly client: 'silent' | 'new' | 'proven'
   /** How many records the client has received and not acknowledged yet. It is only displayed. */
-  readonly leased: number
+  readonly running: number
   /** The longest that the client may keep working on its partitions, if the broker knows. Reporting it does not renew the lease. */
   readonly trustMs?: number | undefined
 }

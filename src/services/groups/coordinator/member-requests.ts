@@ -48,7 +48,7 @@ export class MemberRequests {
       // the member's state, and so reports whether it is fenced.
       if (!hasCode(error, 'member-fenced')) throw error
     }
-    this.leases.hear([{ ...id, client: 'new', leased: 0, seen: 0 }])
+    this.leases.hear([{ ...id, client: 'new', running: 0, seen: 0 }])
     return {
       ...(await this.#reply([id], 0)),
       group: group.id,

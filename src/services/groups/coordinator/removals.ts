@@ -24,7 +24,7 @@ interface Sweeps {
   startedAtMs: number
 }
 
-/** Finds waiting and parked records that have left the log. No lease reads a parked one, and a waiting one may block its key for hours. */
+/** Finds delayed and parked records that have left the log. No lease reads a parked one, and a waiting one may block its key for hours. */
 export class Removals {
   readonly #leadership: ShardLeadership
   readonly #tasks: GroupTasks
@@ -150,7 +150,7 @@ export class Removals {
 function* restingOffsets(partition: GroupPartition, { gapsBelow }: Compaction): Generator<number> {
   const { records, retryAt, next, start } = partition
   for (const [offset, { state }] of records?.byOffset ?? [])
-    if (state !== 'leased' && offset < gapsBelow) yield offset
+    if (state !== 'running' && offset < gapsBelow) yield offset
   if (retryAt !== undefined && next >= start && next < gapsBelow) yield next
 }
 

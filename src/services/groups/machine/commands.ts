@@ -106,7 +106,7 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
  */
 export interface SkipCommand extends ToGroup<'skip'> {
   readonly gaps: readonly RecordRun[]
-  /** The waiting and parked records in `gaps` that no later record of their key has replaced. The group counts them as lost. */
+  /** The delayed and parked records in `gaps` that no later record of their key has replaced. The group counts them as lost. */
   readonly lost?: readonly RecordRun[] | undefined
 }
 

@@ -135,7 +135,7 @@ export class ConsumerGroupAdmin {
     // Drop the trimmed records, except leased ones, which their workers may still finish.
     const lost = state.closeRecords(
       partition,
-      (offset, record) => offset < start && record.state !== 'leased',
+      (offset, record) => offset < start && record.state !== 'running',
     )
     if (lost > 0) state.countLost(partition.group, lost)
     this.#modes[partition.group.mode].skipTrimmed(partition)
@@ -157,7 +157,7 @@ export class ConsumerGroupAdmin {
       const partition = group.partitions[index]
       if (partition === undefined) continue
       for (const offset of openOffsetsIn(partition, first, count)) {
-        if (partition.records!.get(offset)!.state === 'leased') continue
+        if (partition.records!.get(offset)!.state === 'running') continue
         this.#state.setRecord(partition, offset, undefined)
         group.counters.skipped++
       }

@@ -3,7 +3,7 @@ import { lowerBound } from './runs.ts'
 
 /** A record that the group has reached but not finished. Records in the same state may share one object. */
 export interface OpenRecord {
-  readonly state: 'leased' | 'waiting' | 'parked'
+  readonly state: 'running' | 'delayed' | 'parked'
   /** The last delivery that held the record, or 0. */
   readonly delivery: number
   /** The last delivery nacked or released the record, so it can no longer acknowledge it. After a mere expiry it still can. */
@@ -20,7 +20,7 @@ export interface OpenRecord {
 }
 
 export const UNTRIED: OpenRecord = {
-  state: 'waiting',
+  state: 'delayed',
   delivery: 0,
   isReturned: false,
   attempts: 0,
@@ -33,15 +33,15 @@ export const UNTRIED: OpenRecord = {
 /** The records of one key, without the parked ones. */
 interface Lane {
   /** The offsets of the waiting records, in ascending order. */
-  readonly waiting: number[]
+  readonly delayed: number[]
   isLeased: boolean
 }
 
 const ascending = (a: number, b: number): number => a - b
 
-/** The leased, waiting and parked records of one partition. The same records give the same lookup results, in whatever order added. */
+/** The running, delayed and parked records of one partition. The same records give the same lookup results, in whatever order added. */
 export class OpenRecords {
-  readonly counts = { leased: 0, waiting: 0, parked: 0 }
+  readonly counts = { running: 0, delayed: 0, parked: 0 }
   /** The offsets of the waiting records that no record of their key holds up, by due time. */
   readonly ready = new DeadlineHeap<number>(ascending)
   readonly #records = new Map<number, OpenRecord>()
@@ -53,7 +53,7 @@ export class OpenRecords {
 
   /** The waiting records that an earlier record of their key holds up. */
   get heldByKey(): number {
-    return this.counts.waiting - this.ready.size
+    return this.counts.delayed - this.ready.size
   }
 
   get(offset: number): OpenRecord | undefined {
@@ -69,7 +69,7 @@ export class OpenRecords {
   }
 
   waitingCountOf(key: number): number {
-    return this.#lanes.get(key)?.waiting.length ?? 0
+    return this.#lanes.get(key)?.delayed.length ?? 0
   }
 
   /** Ascending. */
@@ -91,8 +91,8 @@ export class OpenRecords {
     }
     const key = (record ?? old)?.key
     if (key !== undefined) this.#updateLane(key, offset, old, record)
-    else if (record?.state === 'waiting') this.ready.set(offset, record.time)
-    else if (old?.state === 'waiting') this.ready.delete(offset)
+    else if (record?.state === 'delayed') this.ready.set(offset, record.time)
+    else if (old?.state === 'delayed') this.ready.delete(offset)
     return old
   }
 
@@ -102,16 +102,16 @@ export class OpenRecords {
     old: OpenRecord | undefined,
     record: OpenRecord | undefined,
   ): void {
-    const lane = this.#lanes.get(key) ?? { waiting: [], isLeased: false }
-    const { waiting } = lane
-    if (waiting[0] !== undefined) this.ready.delete(waiting[0])
+    const lane = this.#lanes.get(key) ?? { delayed: [], isLeased: false }
+    const { delayed } = lane
+    if (delayed[0] !== undefined) this.ready.delete(delayed[0])
 
-    if (old?.state === 'waiting') waiting.splice(lowerBound(waiting, offset), 1)
-    if (old?.state === 'leased') lane.isLeased = false
-    if (record?.state === 'waiting') waiting.splice(lowerBound(waiting, offset), 0, offset)
-    if (record?.state === 'leased') lane.isLeased = true
+    if (old?.state === 'delayed') delayed.splice(lowerBound(delayed, offset), 1)
+    if (old?.state === 'running') lane.isLeased = false
+    if (record?.state === 'delayed') delayed.splice(lowerBound(delayed, offset), 0, offset)
+    if (record?.state === 'running') lane.isLeased = true
 
-    const [head] = waiting
+    const [head] = delayed
     if (head !== undefined && !lane.isLeased) this.ready.set(head, this.#records.get(head)!.time)
     if (head !== undefined || lane.isLeased) this.#lanes.set(key, lane)
     else this.#lanes.delete(key)

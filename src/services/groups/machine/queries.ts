@@ -48,7 +48,7 @@ export function memberView(
 }
 
 /** The oldest member comes first. */
-export function memberPartitions(group: ConsumerGroup): Omit<GroupMemberStatus, 'leased' | 'heardMs'>[] {
+export function memberPartitions(group: ConsumerGroup): Omit<GroupMemberStatus, 'running' | 'heardMs'>[] {
   return [...group.members.values()]
     .sort((a, b) => a.id - b.id)
     .map((member) => ({
@@ -81,7 +81,7 @@ export function partitionView(
     lag += count
     oldestOffset = Math.min(oldestOffset, Math.max(from, start))
   }
-  const { leased = 0, waiting = 0, parked = 0 } = records?.counts ?? {}
+  const { running = 0, delayed = 0, parked = 0 } = records?.counts ?? {}
   const { leaseEnd, fence, owner, seekTo } = partition
   const isAtRest = leaseEnd <= next && attempts === 0 && owner === undefined && seekTo === undefined
   const delivery = leaseEnd > next ? [...group.deliveries.values()].find(({ id }) => id === fence) : undefined
@@ -99,8 +99,8 @@ export function partitionView(
     owner: partition.owner,
     releaseInMs: group.mode === 'ordered' ? releaseInMs(partition, at) : undefined,
     stuck: attempts > 0 ? { attempts, reason } : undefined,
-    leased: orderedLeased ?? leased,
-    waiting,
+    running: orderedLeased ?? running,
+    delayed,
     parked,
   }
 }
@@ -125,14 +125,14 @@ export function parkedRecords(group: ConsumerGroup, limit: number): ParkedRecord
 
 /** The most common state among the group's unfinished records. `key` means waiting for an earlier record with the same key. */
 export function largestBacklog(group: ConsumerGroup): GroupStatus['blockedBy'] {
-  const counts = { leased: 0, waiting: 0, parked: group.parked, key: group.backlogCount }
+  const counts = { running: 0, delayed: 0, parked: group.parked, key: group.backlogCount }
   for (const { records } of group.partitions) {
     if (records === undefined) continue
-    counts.leased += records.counts.leased
-    counts.waiting += records.ready.size
+    counts.running += records.counts.running
+    counts.delayed += records.ready.size
     counts.key += records.heldByKey
   }
-  return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
+  return (['parked', 'key', 'delayed', 'running'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
 }
 
 /** Counts the records that wait for an earlier one with the same key, both individually tracked ones and those in a `Backlog`. */

@@ -107,7 +107,7 @@ export class QueueLeases {
         draft.remaining = 1
       }
       if (!add(draft, partition, offset)) return
-      state.setRecord(partition, offset, leased(record, draft))
+      state.setRecord(partition, offset, running(record, draft))
     }
   }
 
@@ -116,7 +116,7 @@ export class QueueLeases {
     const { group, next: first } = partition
     // Add nothing if a seek is pending, or has moved the position back since the coordinator listed the offsets.
     if (partition.seekTo !== undefined || first < (sparse?.from ?? 0)) return
-    const keyless = leased(UNTRIED, draft)
+    const keyless = running(UNTRIED, draft)
     let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
     let offset = sparse === undefined ? first : (sparse.offsets[index] ?? end)
     // `headroom` is how many more unfinished records are allowed. Each iteration adds at most one, so it is recomputed only at 0.
@@ -149,7 +149,7 @@ function partitionsAmong({ partitions }: ConsumerGroup, only: readonly number[] 
 /** How many more records `maxConcurrency` and `ratePerSecond` allow. */
 function allowedCount(group: ConsumerGroup, at: number): number {
   const { maxConcurrency, ratePerSecond } = group.config
-  const free = maxConcurrency === null ? Infinity : maxConcurrency - group.leased
+  const free = maxConcurrency === null ? Infinity : maxConcurrency - group.running
   const due =
     ratePerSecond === null
       ? Infinity
@@ -180,10 +180,10 @@ function add(draft: Draft, partition: GroupPartition, offset: number): boolean {
   return fits
 }
 
-function leased(record: OpenRecord, { id }: Draft): OpenRecord {
+function running(record: OpenRecord, { id }: Draft): OpenRecord {
   return {
     ...record,
-    state: 'leased',
+    state: 'running',
     delivery: id,
     isReturned: false,
     attempts: record.attempts + 1,

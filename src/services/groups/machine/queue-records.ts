@@ -81,10 +81,10 @@ export class QueueRecords {
       this.#state.setRecord(partition, offset, undefined)
       return true
     }
-    if (record.state === 'leased') this.retry(partition, offset, { ...record, isReturned: true }, outcome)
+    if (record.state === 'running') this.retry(partition, offset, { ...record, isReturned: true }, outcome)
     // The lease has expired, which already counted this attempt. Only make sure that the delivery can no longer ack late.
     else this.#state.setRecord(partition, offset, { ...record, delivery: 0 })
-    return record.state === 'leased'
+    return record.state === 'running'
   }
 
   /** Returns the new end of the lease, unless the delivery has no record left to work on. */
@@ -134,7 +134,7 @@ export class QueueRecords {
         isTrimmed ? undefined : { ...record, state: 'parked', time: state.wallMs, expiries: 0 },
       )
       if (isTrimmed) state.countLost(group, 1)
-      if (record.state !== 'leased') continue
+      if (record.state !== 'running') continue
       const delivery = state.deliveries.get(record.delivery)!
       if (!taken.has(delivery)) taken.set(delivery, recordsInRuns(delivery.taken ?? []))
       taken.get(delivery)!.push(id)
@@ -160,7 +160,7 @@ export class QueueRecords {
     }
     if (outcome.as === 'released')
       return set({
-        state: 'waiting',
+        state: 'delayed',
         time: state.now + (outcome.delayMs ?? 0),
         attempts: record.attempts - 1,
       })
@@ -179,7 +179,7 @@ export class QueueRecords {
       outcome.as === 'abandoned'
         ? expiryDelayMs(group.config, past.expiries, id)
         : failureDelayMs(outcome, backoffMs(group.config, record.attempts, id))
-    set({ ...past, state: 'waiting', time: state.now + delayMs })
+    set({ ...past, state: 'delayed', time: state.now + delayMs })
   }
 
   /**
@@ -207,7 +207,7 @@ export class QueueRecords {
     this.#backlogs.seek(partition, Infinity)
     this.#state.closeRecords(
       partition,
-      (_, { state, key, attempts }) => state === 'waiting' && key !== undefined && attempts === 0,
+      (_, { state, key, attempts }) => state === 'delayed' && key !== undefined && attempts === 0,
     )
   }
 
@@ -262,14 +262,14 @@ export class QueueRecords {
     const record = find(group, id)
     if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
     // A lease that ended at `timeoutMs` counts as a nack, not as an expiry, so it cannot be revived.
-    if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
-    if (group.leased >= (group.config.maxConcurrency ?? Infinity)) return false
+    if (record.state === 'running' || record.expiries === 0 || isSought(group, id)) return false
+    if (group.running >= (group.config.maxConcurrency ?? Infinity)) return false
     // Keep the key's order: refuse if another record of the key is leased, or if parking has let later ones overtake this one.
     if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
       return false
     this.#state.setRecord(partition, id.offset, {
       ...record,
-      state: 'leased',
+      state: 'running',
       time: 0,
       expiries: record.expiries - 1,
     })
@@ -292,7 +292,7 @@ export class QueueRecords {
     const { group, index, records } = partition
     const deliveries = new Set<Delivery>()
     for (const [offset, { state, delivery }] of records?.byOffset ?? [])
-      if (state === 'leased' && isSought(group, { partition: index, offset }))
+      if (state === 'running' && isSought(group, { partition: index, offset }))
         deliveries.add(this.#state.deliveries.get(delivery)!)
     return deliveries
   }
@@ -309,7 +309,7 @@ function wasNotRevived(delivery: Delivery, id: RecordId, record: OpenRecord | un
 }
 
 function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {
-  return record?.state === 'leased' && record.delivery === delivery
+  return record?.state === 'running' && record.delivery === delivery
 }
 
 /** Whether a waiting seek will skip the record, or make it new again. */
@@ -320,6 +320,6 @@ function isSought(group: ConsumerGroup, { partition, offset }: RecordId): boolea
 
 function hasSoughtLease({ group, index, records }: GroupPartition): boolean {
   for (const [offset, { state }] of records?.byOffset ?? [])
-    if (state === 'leased' && isSought(group, { partition: index, offset })) return true
+    if (state === 'running' && isSought(group, { partition: index, offset })) return true
   return false
 }

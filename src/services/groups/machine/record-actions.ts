@@ -74,7 +74,7 @@ export class RecordActions {
     for (const { partition: index, offset } of records) {
       const partition = group.partitions[index]
       const record = partition?.records?.get(offset)
-      if (partition === undefined || record?.state !== (action === 'retry' ? 'waiting' : 'parked')) continue
+      if (partition === undefined || record?.state !== (action === 'retry' ? 'delayed' : 'parked')) continue
       count++
       if (action === 'dismiss') this.#state.setRecord(partition, offset, undefined)
       else if (action === 'replay')

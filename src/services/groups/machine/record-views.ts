@@ -39,7 +39,7 @@ function viewOf(
   moment: ShardMoment,
 ): UnfinishedRecord {
   if (state === 'parked') return { partition, offset, state, attempts, reason, parkedAtMs: time }
-  if (state === 'leased') {
+  if (state === 'running') {
     const { id, worker: holder, leasedAt } = moment.deliveryOf(delivery)!
     return {
       partition,
@@ -69,7 +69,7 @@ function atPosition(
   moment: ShardMoment,
 ): UnfinishedRecord | undefined {
   const delivery = moment.deliveryOf(fence)
-  const running = { partition, offset, state: 'leased', attempts: attempts + 1, reason } as const
+  const running = { partition, offset, state: 'running', attempts: attempts + 1, reason } as const
   if (delivery !== undefined)
     return {
       ...running,
@@ -84,7 +84,7 @@ function atPosition(
   return {
     partition,
     offset,
-    state: 'waiting',
+    state: 'delayed',
     attempts,
     reason,
     dueAtMs: wallOf(retryAt ?? moment.at, moment),

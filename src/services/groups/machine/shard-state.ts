@@ -214,7 +214,7 @@ export class ShardState {
     const opened = Number(record !== undefined) - Number(old !== undefined)
     group.open += opened
     this.totals.open += opened
-    group.leased += Number(record?.state === 'leased') - Number(old?.state === 'leased')
+    group.running += Number(record?.state === 'running') - Number(old?.state === 'running')
     group.parked += Number(record?.state === 'parked') - Number(old?.state === 'parked')
     this.#markChunk(partition, offset)
   }
@@ -232,7 +232,7 @@ export class ShardState {
     for (const offset of records.byOffset.keys()) this.#markChunk(partition, offset)
     group.open -= records.byOffset.size
     this.totals.open -= records.byOffset.size
-    group.leased -= records.counts.leased
+    group.running -= records.counts.running
     group.parked -= records.counts.parked
     partition.records = undefined
   }

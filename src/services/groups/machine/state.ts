@@ -57,7 +57,7 @@ export interface ConsumerGroup {
   /** The current deliveries, by the request id of their fetch. */
   readonly deliveries: Map<string, Delivery>
   open: number
-  leased: number
+  running: number
   parked: number
   backlogCount: number
   isDeleted: boolean
@@ -76,7 +76,7 @@ export interface GroupPartition {
   seekFence: number
   /** Queue: the target of a seek that waits for leases to end. */
   seekTo: number | undefined
-  /** The leased, waiting and parked records, or undefined if there are none. An ordered partition stores only parked ones here. */
+  /** The running, delayed and parked records, or undefined if there are none. An ordered partition stores only parked ones here. */
   records: OpenRecords | undefined
   /** For each busy key, by its hash, the records that are only counted and not tracked yet. Undefined if there are none. */
   backlogs: Map<number, Backlog> | undefined
@@ -213,7 +213,7 @@ export function newGroup(
     members: new Map(),
     deliveries: new Map(),
     open: 0,
-    leased: 0,
+    running: 0,
     parked: 0,
     backlogCount: 0,
     isDeleted: false,

@@ -119,7 +119,7 @@ export class LocalMember implements GroupMember, HeartbeatSource {
   }
 
   beat(): MemberBeat {
-    const leased = this.#listener?.leasedCount() ?? 0
+    const running = this.#listener?.leasedCount() ?? 0
     const client = this.#client()
     // A client that is still silent when its lease ends counts as stopped. It is evidently receiving nothing, which makes it stop by
     // itself. If its connection recovers, it reads the `revoked` event before any later frame.
@@ -128,7 +128,7 @@ export class LocalMember implements GroupMember, HeartbeatSource {
       ...this.#id,
       seen: digestOf(this.#latest.state),
       client,
-      leased,
+      running,
       ...(hasStopped && { trustMs: 0 }),
     }
   }
@@ -239,7 +239,7 @@ export class LocalMember implements GroupMember, HeartbeatSource {
 
 function reportOf({ id, sentAtMs, reply }: AcceptedJoin): MemberReport {
   return {
-    beat: { ...id, client: 'new', leased: 0 },
+    beat: { ...id, client: 'new', running: 0 },
     sentAtMs,
     state: reply.states[0]!,
     slot: reply.slot,

@@ -87,7 +87,7 @@ export const GROUP_SETTINGS = {
     default: 10_000,
     min: 1,
     max: 100_000,
-    doc: 'The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.',
+    doc: 'The most records that may be running, delayed or parked. At the limit, a queue starts no new records.',
   },
   deadLetterTopic: {
     kind: 'name',

@@ -73,8 +73,8 @@ export interface GroupSummary {
   /** The age of the oldest record that counts as lag, or 0. */
   readonly lagMs: number
   /** The number of records in each `RecordState`. */
-  readonly leased: number
-  readonly waiting: number
+  readonly running: number
+  readonly delayed: number
   readonly parked: number
   /** The record that has been leased longest. Unknown for the members of an ordered group, which report only positions. */
   readonly longestRunning:
@@ -87,7 +87,7 @@ export interface GroupSummary {
   /** Fetches that wait for records or hold some. This is all that a coordinator knows of workers that are not members. */
   readonly fetches: number
   /** Set while a limit on unfinished records stops new leases: the state that most of them are in, or `shard` for the shard's limit. */
-  readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
+  readonly blockedBy: 'running' | 'delayed' | 'parked' | 'key' | 'shard' | undefined
   /** The recent throughput. Undefined until the coordinator has sampled the group's lag twice. */
   readonly rates: GroupRates | undefined
   /** When a worker last used the group, in epoch milliseconds. */
@@ -123,7 +123,7 @@ export type GroupTotals = Readonly<Record<'groups' | 'problems' | 'warnings', nu
 export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
   /** The id of the broker that leads the shard of this group. */
   readonly coordinator: number
-  /** Records that count towards `maxOpen`: leased, waiting or parked. */
+  /** Records that count towards `maxOpen`: running, delayed or parked. */
   readonly open: number
   /** Records that were trimmed before they were acknowledged. */
   readonly lost: number
@@ -135,7 +135,7 @@ export interface GroupMemberStatus {
   readonly member: string
   readonly partitions: readonly number[]
   /** Records that the member had received but not acknowledged when it was last heard. */
-  readonly leased: number
+  readonly running: number
   /** The time since the coordinator last heard from the member. */
   readonly heardMs: number
 }
@@ -150,18 +150,18 @@ export interface GroupPartitionStatus extends GroupPosition {
   readonly releaseInMs: number | undefined
   /** Set while the record at `nextOffset` keeps failing and holds up an ordered partition. */
   readonly stuck: { readonly attempts: number; readonly reason: string | undefined } | undefined
-  readonly leased: number
-  readonly waiting: number
+  readonly running: number
+  readonly delayed: number
   readonly parked: number
 }
 
-export const RECORD_STATES = ['leased', 'waiting', 'parked'] as const
+export const RECORD_STATES = ['running', 'delayed', 'parked'] as const
 export type RecordState = (typeof RECORD_STATES)[number]
 
 /** What an operator can do, and to records in which states. */
 export const RECORD_ACTIONS = {
-  retry: ['waiting'],
-  park: ['waiting', 'leased'],
+  retry: ['delayed'],
+  park: ['delayed', 'running'],
   replay: ['parked'],
   dismiss: ['parked'],
 } as const satisfies Record<string, readonly RecordState[]>
@@ -173,7 +173,7 @@ export interface RecordPosition extends RecordId {
   readonly delivery?: number | undefined
 }
 
-/** A leased, waiting or parked record, as operators see it. Times are epoch milliseconds. */
+/** A running, delayed or parked record, as operators see it. Times are epoch milliseconds. */
 export interface UnfinishedRecord extends RecordPosition {
   readonly state: RecordState
   /** The number of attempts, including a running one. */
@@ -190,7 +190,7 @@ export interface UnfinishedRecord extends RecordPosition {
 interface RecordCounts {
   /** The number of all selected records, not only those in the response. */
   readonly total: number
-  /** The number of leased, waiting and parked records in the group, which the coordinator had to examine. */
+  /** The number of running, delayed and parked records in the group, which the coordinator had to examine. */
   readonly open: number
 }
 

@@ -96,8 +96,12 @@ export class StartupGate {
 }
 
 function starting(): SynodError {
-  return new SynodError('no-leader', 'This broker is starting: it has not learned the cluster’s keys yet.', {
-    hint: 'Wait until /readyz answers 200, or use another broker.',
-    retryAfterMs: 1_000,
-  })
+  return new SynodError(
+    'no-leader',
+    'This broker is starting: it has not learned the cluster’s API keys yet.',
+    {
+      hint: 'Wait until /readyz answers 200, or use another broker.',
+      retryAfterMs: 1_000,
+    },
+  )
 }

@@ -135,7 +135,7 @@ export function authorProblem(command: MetadataCommand, access: AccessTable): Co
   if (by.principal === ANONYMOUS)
     return {
       code: 'unauthenticated',
-      detail: 'The cluster has a key or an issuer by now, so the request needs credentials.',
+      detail: 'The cluster has an API key or an issuer by now, so the request needs credentials.',
     }
   return {
     code: 'forbidden',

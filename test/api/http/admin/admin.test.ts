@@ -125,7 +125,7 @@ test('the offsets endpoint returns both ends and resolves a position @long', asy
   const { api, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 5; index++) await ports.log.put(topic, 0, [{ value: 'x' }])
   await ports.log.trim(topic, 0, 2)
-  const ends = { topic: 't', partition: 0, earliest: 2, latest: 5 }
+  const ends = { topic: 't', partition: 0, logStart: 2, highWatermark: 5 }
   await api.get('/v1/topics/t/partitions/0/offsets').expect(ends)
   await api.get('/v1/topics/t/partitions/0/offsets?at=-2').expect({ ...ends, offset: 3 })
   await api.get('/v1/topics/t/partitions/0/offsets?consistency=linearizable').expect(ends)
@@ -231,5 +231,5 @@ test('trimming a partition returns the new log start @long', async (t) => {
   await refuse('invalid-field', '{}')
   await refuse('unknown-field', '{"beforeOffset":4,"force":true}')
   await refuse('partition-not-found', '{"beforeOffset":4}', '/v1/topics/orders/partitions/7/trim')
-  await api.get('/v1/topics/orders/partitions/1/offsets').expect(fields({ earliest: 4 }))
+  await api.get('/v1/topics/orders/partitions/1/offsets').expect(fields({ logStart: 4 }))
 })

@@ -111,7 +111,7 @@ test('administering groups @long', async (t) => {
       ['x-a 2', 'x-b 2', 'x-a 0', 'x-b 0'],
     )
     assert.equal(second.nextPageToken, undefined)
-    assert.equal((await api.get(`${one.topic}/groups`)).body.items.length, 3)
+    assert.equal((await api.get(`/v1/groups?topic=${one.topic.split('/').at(-1)}`)).body.items.length, 3)
     await api.get('/v1/groups?pageToken=abc').expect(problem('invalid-cursor'))
   })
 

@@ -18,7 +18,7 @@ test('the unfinished records of a group @long', async (t) => {
   const stateOf = async (group: string) => (await api.get(group).expect(200)).body.verdict.state
 
   await t.test(
-    'waiting ones are summed up by error over all pages, and retried or parked by error',
+    'delayed ones are summed up by error over all pages, and retried or parked by error',
     async () => {
       const { group, fetch, settle } = await scene([130], QUEUE)
       const { delivery, ids } = await fetch('limit=200')
@@ -29,17 +29,17 @@ test('the unfinished records of a group @long', async (t) => {
         delayMs: HOUR_MS,
       }))
       await settle({ delivery, failed }).expect(200)
-      await api.get(`${group}/errors?state=waiting`).expect({
+      await api.get(`${group}/errors?state=delayed`).expect({
         total: 130,
         items: [
           { error: 'order * not found', count: 120, reason: 'order 1 not found', varies: true },
           { error: 'mailbox full', count: 10, reason: 'mailbox full', varies: false },
         ],
       })
-      const first = await list(group, 'state=waiting&limit=2&error=order+5+not+found')
+      const first = await list(group, 'state=delayed&limit=2&error=order+5+not+found')
       const second = await list(
         group,
-        `state=waiting&limit=2&error=order+*+not+found&pageToken=${first.nextPageToken}`,
+        `state=delayed&limit=2&error=order+*+not+found&pageToken=${first.nextPageToken}`,
       )
       assert.deepEqual(
         [first.total, ...idsOf([...first.items, ...second.items])],
@@ -49,31 +49,31 @@ test('the unfinished records of a group @long', async (t) => {
       assert.deepEqual([text, attempts, reason], ['job 1', 1, 'order 1 not found'])
       assert.equal(Math.round((Date.parse(nextAttemptAt) - Date.now()) / HOUR_MS), 1)
 
-      await act(group, { action: 'retry', state: 'waiting', error: 'mailbox full' }).expect({ changed: 10 })
+      await act(group, { action: 'retry', state: 'delayed', error: 'mailbox full' }).expect({ changed: 10 })
       const retried = await fetch('limit=200')
       assert.deepEqual(
         valuesOf(retried.records, 'text'),
         upTo(10).map((index) => `job ${index * 13}`),
       )
-      await act(group, { action: 'park', state: 'waiting', error: 'order * not found' }).expect({
+      await act(group, { action: 'park', state: 'delayed', error: 'order * not found' }).expect({
         changed: 120,
       })
       await act(group, { action: 'replay', records: ['0@1', '0@0', '7@0'] }).expect({ changed: 1 })
-      await api.get(group).expect(fields({ leased: 10, waiting: 1, parked: 119 }))
+      await api.get(group).expect(fields({ running: 10, delayed: 1, parked: 119 }))
       await act(group, { action: 'dismiss', state: 'parked' }).expect({ changed: 119 })
     },
   )
 
   await t.test(
-    'leased ones name their holder, the longest first, and parking one leaves the others alone',
+    'running ones name their holder, the longest first, and parking one leaves the others alone',
     async () => {
       const { group, fetch, settle, produce } = await scene([0, 3], QUEUE)
       const { delivery } = await fetch('member=ann')
       await produce({ partition: 0, text: 'later' })
       await fetch()
-      const first = await list(group, 'state=leased&limit=3')
+      const first = await list(group, 'state=running&limit=3')
       assert.deepEqual([...idsOf(first.items), first.items[0].holder], ['1@0', '1@1', '1@2', 'ann'])
-      assert.deepEqual(idsOf((await list(group, `state=leased&pageToken=${first.nextPageToken}`)).items), [
+      assert.deepEqual(idsOf((await list(group, `state=running&pageToken=${first.nextPageToken}`)).items), [
         '0@0',
       ])
       assert.equal((await api.get(group)).body.longestRunning.record, '1@0')
@@ -82,7 +82,7 @@ test('the unfinished records of a group @long', async (t) => {
       await settle({ delivery, extend: true }).expect(fields({ lost: ['1@1'] }))
       await act(group, { action: 'dismiss', records: ['1@1'] }).expect({ changed: 1 })
       await settle({ delivery, extend: true, done: ['1@0'] }).expect(fields({ settled: 1, lost: ['1@1'] }))
-      assert.deepEqual(idsOf((await list(group, 'state=leased')).items), ['1@2', '0@0'])
+      assert.deepEqual(idsOf((await list(group, 'state=running')).items), ['1@2', '0@0'])
     },
   )
 
@@ -90,13 +90,13 @@ test('the unfinished records of a group @long', async (t) => {
     const { group, fetch, settle } = await scene([3, 0], {})
     const fail = (delivery: string) =>
       settle({ delivery, failed: [{ record: '0@0', reason: 'no', delayMs: HOUR_MS }] })
-    assert.equal((await list(group, 'state=waiting')).total, 0)
+    assert.equal((await list(group, 'state=delayed')).total, 0)
     await fail((await fetch()).delivery)
-    assert.deepEqual(valuesOf((await list(group, 'state=waiting')).items, 'reason'), ['no'])
+    assert.deepEqual(valuesOf((await list(group, 'state=delayed')).items, 'reason'), ['no'])
     assert.equal(await stateOf(group), 'stuck')
-    await act(group, { action: 'retry', state: 'waiting' }).expect({ changed: 1 })
+    await act(group, { action: 'retry', state: 'delayed' }).expect({ changed: 1 })
     const { delivery } = await fetch()
-    assert.deepEqual(valuesOf((await list(group, 'state=leased')).items, 'attempts'), [2])
+    assert.deepEqual(valuesOf((await list(group, 'state=running')).items, 'attempts'), [2])
     await fail(delivery)
     // The second partition is empty, so its position is not a record yet.
     await act(group, { action: 'park', records: ['0@0', '0@1', '1@0'] }).expect({ changed: 1 })
@@ -106,7 +106,7 @@ test('the unfinished records of a group @long', async (t) => {
       .patch(group)
       .send({ config: { maxOpen: 1 } })
       .expect(200)
-    await act(group, { action: 'park', state: 'leased' }).expect(
+    await act(group, { action: 'park', state: 'running' }).expect(
       problem('invalid-field', { hint: /maxOpen/ }),
     )
   })
@@ -126,9 +126,9 @@ test('the unfinished records of a group @long', async (t) => {
       socket.send(JSON.stringify({ type: 'subscribe', id: '1', sid: 'a', ...subscription })),
     )
     await eventually(() => assert.match(received, /job 1/))
-    assert.deepEqual(valuesOf((await list(group, 'state=leased')).items, 'holder'), ['ann'])
+    assert.deepEqual(valuesOf((await list(group, 'state=running')).items, 'holder'), ['ann'])
     received = ''
-    await act(group, { action: 'park', state: 'leased' }).expect({ changed: 1 })
+    await act(group, { action: 'park', state: 'running' }).expect({ changed: 1 })
     await eventually(() => assert.match(received, /revoked.*job 1/))
     assert.doesNotMatch(received, /job 0/)
   })
@@ -138,9 +138,9 @@ test('the unfinished records of a group @long', async (t) => {
     for (const body of [
       { action: 'dismiss' },
       { action: 'dismiss', records: [] },
-      { action: 'dismiss', state: 'waiting' },
+      { action: 'dismiss', state: 'delayed' },
       { action: 'retry', error: 'x' },
-      { action: 'retry', state: 'waiting', records: ['0@0'] },
+      { action: 'retry', state: 'delayed', records: ['0@0'] },
     ])
       await act(group, body).expect(problem('invalid-field'))
     await api.get(`${group}/records`).expect(problem('invalid-parameter'))
@@ -156,7 +156,8 @@ test('the unfinished records of a group @long', async (t) => {
       upTo(330).map((index) => api.put(`${topic}/groups/a${index}`).send({ from: 'latest' }).expect(201)),
     )
     const page = async (query: string) =>
-      (await api.get(`${topic}/groups?sort=state&limit=1&${query}`).expect(200)).body
+      (await api.get(`/v1/groups?topic=${topic.split('/').at(-1)}&sort=state&limit=1&${query}`).expect(200))
+        .body
     const first = await page('')
     const second = await page(`pageToken=${first.nextPageToken}`)
     const third = await page(`pageToken=${second.nextPageToken}`)

@@ -96,7 +96,7 @@ test('the routes of webhooks @long', async (t) => {
       .put(`${topic}/webhooks/a`)
       .send({ url, config: { deadLetterTopic: 'none' } })
       .expect(problem('invalid-config'))
-    await api.get(`${topic}/groups`).expect(fields({ items: [] }))
+    await api.get(`/v1/groups?topic=${topic.split('/').at(-1)}`).expect(fields({ items: [] }))
     for (const action of ['test', 'rotate'])
       await api.post(`${topic}/webhooks/a/${action}`).expect(problem('not-found'))
     await api.delete(`${topic}/webhooks/a`).expect(problem('not-found'))
@@ -138,8 +138,12 @@ test('the routes of webhooks @long', async (t) => {
     const { topic } = await scene([0])
     for (const name of ['c', 'a', 'b'])
       await api.put(`${topic}/webhooks/${name}`).send({ url: 'http://127.0.0.1:1' }).expect(201)
-    const first = (await api.get(`${topic}/webhooks?limit=2`).expect(200)).body
-    const second = (await api.get(`${topic}/webhooks?pageToken=${first.nextPageToken}`).expect(200)).body
+    const first = (await api.get(`/v1/webhooks?topic=${topic.split('/').at(-1)}&limit=2`).expect(200)).body
+    const second = (
+      await api
+        .get(`/v1/webhooks?topic=${topic.split('/').at(-1)}&pageToken=${first.nextPageToken}`)
+        .expect(200)
+    ).body
     assert.deepEqual(
       [first, second].map(({ items }) => items.map(({ name }: { name: string }) => name)),
       [['a', 'b'], ['c']],
@@ -184,7 +188,7 @@ test('a webhook needs the rights to read and to manage its whole topic, and its 
     .get('/v1/webhooks')
     .set(worker)
     .expect(fields({ items: [] }))
-  await within(30_000, () => api.get(path).expect(fields({ failure: 'Status 500.', owner: /^key:/ })))
+  await within(30_000, () => api.get(path).expect(fields({ failure: 'Status 500.', owner: /^api-key:/ })))
   await api.get(path).set(manager).expect(200)
 
   const rotated: string = (await api.post(`${path}/rotate`).expect(200)).body.secret

@@ -121,7 +121,7 @@ test('HTTP workers @long', async (t) => {
     const { topic, group, fetch } = await scene([5], { mode: 'queue', config: { maxOpen: 2 } })
     assert.equal((await fetch()).ids.length, 2)
     assert.equal((await fetch('wait=0')).why, 'open-full')
-    await api.get(group).expect(fields({ blockedBy: 'leased' }))
+    await api.get(group).expect(fields({ blockedBy: 'running' }))
     await api.post(`${topic}/groups/other/next`).expect(200)
   })
 
@@ -145,7 +145,7 @@ test('HTTP workers @long', async (t) => {
     await api.post('/v1/topics/missing/groups/g/next').expect(problem('topic-not-found'))
     for (const path of ['stream', 'events', 'records', 'partitions/0/records'])
       await api.get(`${topic}/${path}?group=g`).expect(problem('unknown-parameter', { hint: /\/next/ }))
-    await api.get(`${topic}/groups`).expect({ items: [] })
+    await api.get(`/v1/groups?topic=${topic.split('/').at(-1)}`).expect({ items: [] })
   })
 
   await t.test('invalid settlements change nothing', async () => {

@@ -128,7 +128,7 @@ test('a share consumer and an HTTP worker divide the records of one group', asyn
   }
   assert.deepEqual([await next(), await next()], ['c', 204])
   assert.equal(await sharer.acknowledge(topic, 0, [ACK.accept, ACK.release]), 0)
-  assert.deepEqual([await next(), (await sharer.fetch()).records, (await status()).leased], ['b', '', 2])
+  assert.deepEqual([await next(), (await sharer.fetch()).records, (await status()).running], ['b', '', 2])
 })
 
 test("settings choose a group's start, and reach the queues that it has @long", async () => {

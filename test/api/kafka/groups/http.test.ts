@@ -27,7 +27,7 @@ test('HTTP lists, shows and moves groups with any of Kafka’s ids @long', async
   const listed = []
   for (let query: string | undefined = ''; query !== undefined;) {
     const page: { items: { name: string }[]; nextPageToken?: string } = await call(
-      `named/groups?limit=1${query}`,
+      `../groups?topic=named&limit=1${query}`,
     )
     listed.push(page.items[0]!.name)
     query = page.nextPageToken && `&pageToken=${page.nextPageToken}`

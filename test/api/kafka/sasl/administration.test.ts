@@ -64,7 +64,7 @@ test('the audit log has each change under the name of its HTTP route, and no dry
     [
       'createTopic done /v1/topics/audited',
       'createTopic failed /v1/topics/audited',
-      'alterTopic done /v1/topics/audited',
+      'updateTopic done /v1/topics/audited',
       'deleteTopic done /v1/topics/audited',
     ],
   )

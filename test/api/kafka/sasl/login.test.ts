@@ -73,7 +73,7 @@ test('kafkajs logs in with each mechanism, and gets the grants of its key @long'
     await assert.rejects(login(mechanism, `${key.text}x`), /authentication failed/)
   }
   assert.deepEqual(await bearer(tokenOf(key.id, 60_000)), ['orders'])
-  await assert.rejects(bearer('guess'), /not a key, a token or a JWT/)
+  await assert.rejects(bearer('guess'), /not an API key, a token or a JWT/)
 })
 
 test('after version 0 of the handshake, messages have no header', async () => {

@@ -11,7 +11,7 @@ import {
 interface NaiveRecord extends RecordId {
   readonly key: number | null
   /** `skipped`: it is in the backlog of its key. */
-  state: 'new' | 'skipped' | 'leased' | 'waiting' | 'parked' | 'closed'
+  state: 'new' | 'skipped' | 'running' | 'delayed' | 'parked' | 'closed'
   /** The delivery that may acknowledge it. */
   holder: number | undefined
   until: number
@@ -53,12 +53,12 @@ export class NaiveQueue {
   }
 
   held(delivery: number | undefined): NaiveRecord[] {
-    return this.inState('leased').filter(({ holder }) => holder === delivery)
+    return this.inState('running').filter(({ holder }) => holder === delivery)
   }
 
   advanceTo(now: number): void {
     this.#now = now
-    const due = this.inState('leased').filter(({ until }) => until <= now)
+    const due = this.inState('running').filter(({ until }) => until <= now)
     // A seek that is due first makes its records new before they can expire.
     for (const record of due.filter(
       (each) => !this.#isSought(each) || each.until <= this.partitions[each.partition]!.seekBy!,
@@ -70,19 +70,19 @@ export class NaiveQueue {
   /** `backlogs` has the keys whose records are skipped, which the machine can keep for longer after a trim or a seek. */
   lease(delivery: number, wanted: number, logs: readonly LogRange[], backlogs: Set<string>): NaiveRecord[] {
     const { maxConcurrency, maxOpen } = this.#config
-    const limit = Math.min(wanted, (maxConcurrency ?? Infinity) - this.inState('leased').length)
+    const limit = Math.min(wanted, (maxConcurrency ?? Infinity) - this.inState('running').length)
     const picked: NaiveRecord[] = []
     let isFull = limit <= 0
     const pick = (record: NaiveRecord): boolean => {
       if ((isFull = toRuns([...picked, record]).length > 10)) return false
-      picked.push(Object.assign(record, { state: 'leased', holder: delivery, leasedAt: this.#now }))
+      picked.push(Object.assign(record, { state: 'running', holder: delivery, leasedAt: this.#now }))
       record.until = this.#leaseEnd(record)
       record.attempts++
       isFull = picked.length === limit
       return true
     }
     const pickRetries = (): void => {
-      const due = this.inState('waiting').filter(
+      const due = this.inState('delayed').filter(
         (record) => record.until <= this.#now && !this.#isSeeking(record) && !this.#isKeyBusy(record),
       )
       for (const record of due.sort((a, b) => a.until - b.until)) {
@@ -97,16 +97,16 @@ export class NaiveQueue {
     )
     unread.sort((a, b) => Number(a.partition < this.#turn) - Number(b.partition < this.#turn))
     for (const record of unread) {
-      const open = this.inState('leased', 'waiting', 'parked')
+      const open = this.inState('running', 'delayed', 'parked')
       const room = maxOpen - open.length
       if (isFull || room <= backlogs.size) break
       const own = open.filter(({ partition }) => partition === record.partition)
       if (own.length >= maxOpen / this.partitions.length && open.length >= 0.9 * maxOpen) continue
       const lane = `${record.partition} ${record.key}`
       if (backlogs.has(lane) || this.#isKeyBusy(record)) {
-        const waiting = this.inState('waiting').filter((other) => `${other.partition} ${other.key}` === lane)
-        if (waiting.length >= Math.floor(room / 100)) backlogs.add(lane)
-        Object.assign(record, { state: backlogs.has(lane) ? 'skipped' : 'waiting', until: this.#now })
+        const delayed = this.inState('delayed').filter((other) => `${other.partition} ${other.key}` === lane)
+        if (delayed.length >= Math.floor(room / 100)) backlogs.add(lane)
+        Object.assign(record, { state: backlogs.has(lane) ? 'skipped' : 'delayed', until: this.#now })
       } else if (!pick(record)) break
       this.#turn = (record.partition + 1) % this.partitions.length
     }
@@ -122,7 +122,7 @@ export class NaiveQueue {
       (record) => record.partition === partition && record.key === key,
     )
     for (const record of skipped.slice(0, count))
-      Object.assign(record, { state: 'waiting', until: this.#now })
+      Object.assign(record, { state: 'delayed', until: this.#now })
   }
 
   seek(index: number, offset: number): void {
@@ -130,11 +130,11 @@ export class NaiveQueue {
     const { records, start } = partition
     const position = records.findIndex(({ state }) => state === 'new')
     if (offset === (position < 0 ? records.length : Math.max(start, position)))
-      for (const record of this.inState('skipped', 'waiting'))
+      for (const record of this.inState('skipped', 'delayed'))
         if (record.partition === index && this.#hasKey(record) && record.attempts === 0)
           record.state = 'closed'
     partition.seekTo = offset
-    const sought = this.inState('leased').filter(
+    const sought = this.inState('running').filter(
       (record) => record.partition === index && this.#isSought(record),
     )
     partition.seekBy = Math.max(0, ...sought.map(({ until }) => until))
@@ -145,7 +145,7 @@ export class NaiveQueue {
     if (record.holder !== delivery) return
     record.holder = undefined
     if (outcome.as === 'done') record.state = 'closed'
-    else if (record.state === 'leased') this.#retry(record, outcome)
+    else if (record.state === 'running') this.#retry(record, outcome)
   }
 
   /** `rest`: the records to which the request gives no outcome. `isLive`: the delivery had not expired. */
@@ -154,12 +154,12 @@ export class NaiveQueue {
       const { records } = this.partitions[partition]!
       const record = records[offset]!
       const isKeyLeased =
-        this.#hasKey(record) && records.some(({ key, state }) => key === record.key && state === 'leased')
+        this.#hasKey(record) && records.some(({ key, state }) => key === record.key && state === 'running')
       if (record.holder !== delivery || record.state === 'closed' || record.expiries === 0) continue
       if (isKeyLeased || (this.#hasKey(record) && record.state === 'parked') || this.#isSought(record))
         continue
-      if (this.inState('leased').length === this.#config.maxConcurrency) continue
-      Object.assign(record, { state: 'leased', leasedAt: this.#now, expiries: record.expiries - 1 })
+      if (this.inState('running').length === this.#config.maxConcurrency) continue
+      Object.assign(record, { state: 'running', leasedAt: this.#now, expiries: record.expiries - 1 })
     }
     const held = this.held(delivery)
     if (held.every((record) => this.#isSought(record))) return false
@@ -176,13 +176,13 @@ export class NaiveQueue {
       if (action === 'retry') record.until = Math.min(record.until, this.#now)
       else if (action === 'park') Object.assign(record, { state: 'parked', expiries: 0 })
       else
-        Object.assign(record, FRESH, { state: action === 'replay' ? 'waiting' : 'closed', until: this.#now })
+        Object.assign(record, FRESH, { state: action === 'replay' ? 'delayed' : 'closed', until: this.#now })
     }
     return records.length
   }
 
   applyTrimsAndSeeks(): void {
-    for (const record of this.inState('new', 'skipped', 'waiting', 'parked')) {
+    for (const record of this.inState('new', 'skipped', 'delayed', 'parked')) {
       if (record.offset >= this.partitions[record.partition]!.start) continue
       Object.assign(record, { state: 'closed', holder: undefined })
       this.lost++
@@ -190,7 +190,7 @@ export class NaiveQueue {
     for (const partition of this.partitions) {
       const { records, seekTo, seekBy = 0 } = partition
       const sought = records.filter((record) => this.#isSought(record))
-      if (seekTo === undefined || (this.#now < seekBy && sought.some(({ state }) => state === 'leased')))
+      if (seekTo === undefined || (this.#now < seekBy && sought.some(({ state }) => state === 'running')))
         continue
       for (const record of sought) {
         if (record.offset >= seekTo) Object.assign(record, FRESH, { state: 'new' })
@@ -206,7 +206,7 @@ export class NaiveQueue {
     else record.expiries = as === 'abandoned' ? record.expiries + 1 : 0
     const retry = { abandoned: record.expiries - 1, failed: record.attempts, released: 0, done: 0 }[as]
     const backoff = retry === 0 ? 0 : backoffMs(this.#config, retry, record)
-    record.state = record.attempts === this.#config.maxAttempts || park === true ? 'parked' : 'waiting'
+    record.state = record.attempts === this.#config.maxAttempts || park === true ? 'parked' : 'delayed'
     record.until = this.#now + (as === 'abandoned' ? backoff : (delayMs ?? backoff))
   }
 
@@ -238,7 +238,7 @@ export class NaiveQueue {
   #isKeyBusy(record: NaiveRecord): boolean {
     const { partition, offset, key } = record
     const isAhead = (other: NaiveRecord) =>
-      other.state === 'leased' || (['waiting', 'skipped'].includes(other.state) && other.offset < offset)
+      other.state === 'running' || (['delayed', 'skipped'].includes(other.state) && other.offset < offset)
     return (
       this.#hasKey(record) &&
       this.partitions[partition]!.records.some((other) => other.key === key && isAhead(other))

@@ -14,7 +14,7 @@ test('a delivery holds its partition until all its records are settled', () => {
   group.settle(lease, { ack: [[0, 0, 1]] })
   assert.deepEqual(group.tryLease(), NONE)
   assert.equal(text(group.lease(2, 'a')), '0@1')
-  assert.equal(partitionView(group.state, 0, undefined, 0).leased, 1)
+  assert.equal(partitionView(group.state, 0, undefined, 0).running, 1)
   assert.equal(group.settle(lease, ALL_DONE).settled, 1)
   assert.equal(text(group.lease()), '0@2')
   assert.deepEqual(group.settle(lease, ALL_DONE).lost, [])

@@ -70,9 +70,9 @@ export class QueueScenario {
     const counted = pluck(this.#backlogs, 'count').reduce((a, b) => a + b, 0)
     assert.ok(lost <= naive.lost && counted >= naive.inState('skipped').length)
     if (!this.#hasCut) assert.equal(lost + counted - naive.inState('skipped').length, naive.lost)
-    assert.equal(open, naive.inState('leased', 'waiting', 'parked').length)
+    assert.equal(open, naive.inState('running', 'delayed', 'parked').length)
     assert.equal(parked, naive.inState('parked').length)
-    assert.equal(deliveries.size, new Set(pluck(naive.inState('leased'), 'holder')).size)
+    assert.equal(deliveries.size, new Set(pluck(naive.inState('running'), 'holder')).size)
   }
 
   #lease(): void {
@@ -90,7 +90,7 @@ export class QueueScenario {
     const expected = this.#naive.lease(delivery, limit, group.logs, backlogs)
     assert.equal(text(recordsInRuns(runs)), text(expected))
     assert.deepEqual(attempts, pluck(expected, 'attempts'))
-    assert.ok(predicted >= expected.length, 'a waiting fetch would miss records')
+    assert.ok(predicted >= expected.length, 'a delayed fetch would miss records')
     if ('why' in result) assert.equal(group.availability.records, 0, 'the coordinator would spin')
     else this.#leases.push({ ...result, request })
   }
@@ -172,10 +172,10 @@ export class QueueScenario {
     const random = this.#random
     const repeated = random.chance(0.3) ? this.#lastAct : undefined
     const action = random.pick(['retry', 'park', 'replay', 'dismiss'] as const)
-    const ids = this.#naive.inState('leased', 'waiting', 'parked').filter(() => random.chance(0.5))
+    const ids = this.#naive.inState('running', 'delayed', 'parked').filter(() => random.chance(0.5))
     const command = repeated?.command ?? { request: this.#group.newRequest(), action, runs: toRuns(ids) }
     for (const record of ids)
-      if (repeated === undefined && action === 'park' && record.state === 'leased')
+      if (repeated === undefined && action === 'park' && record.state === 'running')
         this.#taken.push([record.holder!, text([record])])
     const changed = repeated?.changed ?? this.#naive.act(action, ids)
     assert.deepEqual(this.#group.send({ kind: 'act', ...command }), { changed })

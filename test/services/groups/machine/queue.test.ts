@@ -285,7 +285,7 @@ test('the report of a seek counts each skipped record once', () => {
   const status = partitionView(group.state, 0, group.logs[0], 0)
   const { nextOffset: before, heldByKey = 0 } = groupInfo(group.state).positions[0]!
   const move = { before, after: 304, records: 304 - before + heldByKey }
-  assert.ok(move.records + status.waiting > 304, 'Some waiting records are held by their key.')
+  assert.ok(move.records + status.delayed > 304, 'Some delayed records are held by their key.')
   assert.equal(move.records + alsoSkipped(move, status), 304)
 })
 
@@ -313,8 +313,11 @@ test('trimmed records count as lost, but a worker can finish the ones that it ho
   const group = new TestGroup('queue', [9])
   const lease = group.lease(3)
   group.settle(lease, { release: [[0, 2, 1]] })
-  const { lag, oldestOffset, leased, waiting } = partitionView(group.state, 0, { start: 1, end: 9 }, 0)
-  assert.deepEqual({ lag, oldestOffset, leased, waiting }, { lag: 8, oldestOffset: 1, leased: 2, waiting: 1 })
+  const { lag, oldestOffset, running, delayed } = partitionView(group.state, 0, { start: 1, end: 9 }, 0)
+  assert.deepEqual(
+    { lag, oldestOffset, running, delayed },
+    { lag: 8, oldestOffset: 1, running: 2, delayed: 1 },
+  )
   group.trim(0, 5)
   assert.equal(group.state.lost, 3)
   group.settle(lease, { ack: [[0, 0, 1]], ...ALL_FAILED })

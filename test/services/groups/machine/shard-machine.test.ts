@@ -107,7 +107,7 @@ test('a term ends the leases of a group once, however many brokers announce it',
   const { attempts, seekFences } = queue.lease()
   announce()
   assert.deepEqual(
-    [attempts, queue.state.leased, seekFences],
+    [attempts, queue.state.running, seekFences],
     [[2], 1, [queue.state.partitions[0]!.seekFence]],
   )
 })

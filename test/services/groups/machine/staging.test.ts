@@ -100,7 +100,7 @@ test('a late stage is refused, and a late marker leaves the next transaction ope
   assert.equal(stage(group, A, lease), 'transaction-ended')
   stage(group, { ...A, serial: 2 }, lease)
   mark(group, A, true)
-  assert.deepEqual([openSerials(group), group.state.leased], [[2], 1])
+  assert.deepEqual([openSerials(group), group.state.running], [[2], 1])
 })
 
 test('the rest of a delivery is lost if an operator has taken one of its records', () => {

@@ -106,7 +106,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     const fetched = await scene.fetch({ limit: 3 })
     assert.deepEqual(offsetsOf(fetched), [3_000, 3_001, 3_003])
     const { lag, partitions } = await scene.describe()
-    assert.deepEqual([lag, partitions[0]!.leased], [4, 3])
+    assert.deepEqual([lag, partitions[0]!.running], [4, 3])
     assert.equal((await scene.settle(all(fetched, 'done'))).settled, 3)
     assert.equal(await scene.drain(), 'd')
     assert.deepEqual(await scene.progress(), finishedAt(6_007))

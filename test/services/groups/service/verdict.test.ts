@@ -23,11 +23,11 @@ const BEHIND: Facts = {
   lag: 1_800,
   lagMs: 90_000,
   backlogMs: 90_000,
-  leased: 0,
-  waiting: 0,
+  running: 0,
+  delayed: 0,
   parked: 0,
   retrying: 0,
-  delayed: 0,
+  notDue: 0,
   heldByKey: 0,
   lost: 0,
   isLosing: false,
@@ -51,11 +51,11 @@ const rates = (appended: number, done: number, failed = 0) => ({
 })
 const config = (change: Partial<GroupConfig>) => ({ config: { ...BEHIND.config, ...change } })
 const running = (runningMs: number) => ({
-  leased: 1,
+  running: 1,
   longestRunning: { partition: 0, offset: 17, runningMs },
 })
-const retries = (count: number) => ({ lag: count, retrying: count, delayed: count, nextDueInMs: 3_000_000 })
-const failing = { partition: 2, offset: 4_336, state: 'waiting', attempts: 7, reason: 'no' } as const
+const retries = (count: number) => ({ lag: count, retrying: count, notDue: count, nextDueInMs: 3_000_000 })
+const failing = { partition: 2, offset: 4_336, state: 'delayed', attempts: 7, reason: 'no' } as const
 const DEAD = config({ deadLetterTopic: 'dead' })
 const PROGRESS = {
   name: progressName({ topic: 'eu.orders', name: 'g' }),
@@ -82,7 +82,7 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ fetches: 0, parked: 2, ...rates(10, 0) }, 'no-workers', /No worker is asking.*2 records are parked/],
   [{ fetches: 0, lagMs: 1_000, backlogMs: 1_000 }, 'no-workers', /No worker is asking/],
   [{ stuck: [failing], ...rates(1, 50) }, 'stuck', /record 2@4336, which has failed 7 times\.$/],
-  [{ stuck: [{ ...failing, state: 'leased' }, failing] }, 'stuck', /6 times.*1 other partition/],
+  [{ stuck: [{ ...failing, state: 'running' }, failing] }, 'stuck', /6 times.*1 other partition/],
   [{ ...retries(40), ...rates(1, 0, 2), failedInARow: 60 }, 'failing', /last 60 attempts have all failed/],
   // The retries have slowed down, or the coordinator is new.
   [{ ...retries(40), failedInARow: 60 }, 'failing', /last 60 attempts have all failed/],
@@ -128,15 +128,15 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...rates(30, 20), mode: 'ordered', members: 2 }, 'falling-behind', /would not help\.$/],
   [{ ...rates(30, 20), idleFetches: 1 }, 'falling-behind', /would not help\.$/],
   [rates(30, 20, 10), 'falling-behind', /look at their errors first\.$/],
-  [{ ...rates(20, 10), blockedBy: 'leased' }, 'falling-behind', /maxOpen allows\.$/],
+  [{ ...rates(20, 10), blockedBy: 'running' }, 'falling-behind', /maxOpen allows\.$/],
   [{ ...rates(20, 10), ...config({ ratePerSecond: 10 }) }, 'falling-behind', /ratePerSecond/],
-  [{ ...rates(0, 10), leased: 4, ...config({ maxConcurrency: 4 }) }, 'limited', /only 4 records run/],
+  [{ ...rates(0, 10), running: 4, ...config({ maxConcurrency: 4 }) }, 'limited', /only 4 records run/],
   [{ ...rates(0, 10), backlogMs: undefined, heldByKey: 1_799 }, 'limited', /same key/],
   // Every fourth job fails, so fewer are done than arrive. But nothing waits for a worker.
   [{ ...retries(9), backlogMs: 20, ...rates(4, 3, 1) }, 'retrying', /^9 records have failed.*in 50 min\.$/],
   [{ ...retries(1), backlogMs: undefined, ...rates(0, 0) }, 'retrying', /^1 record has failed/],
   [{ ...retries(2), backlogMs: 20, nextDueInMs: -20 }, 'retrying', /the next is due now\.$/],
-  [{ lag: 1, delayed: 1, backlogMs: undefined }, 'working', /^1 record is postponed\.$/],
+  [{ lag: 1, notDue: 1, backlogMs: undefined }, 'working', /^1 record is postponed\.$/],
   [{ lag: 1, backlogMs: undefined, ...running(90_000), ...rates(0, 0) }, 'working', /running, for 90 s/],
   [{ lag: 1, backlogMs: undefined, ...running(900_000) }, 'long-running', /0@17 has been running for 15 min/],
   [

@@ -51,7 +51,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
   return { cluster, ports, groups, from, to, fetch, parked, copy, opened }
 }
 
-test('a restored queue has its leased, waiting and parked records, with their attempts @long', async (t) => {
+test('a restored queue has its running, delayed and parked records, with their attempts @long', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'abcdefg'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: { maxAttempts: 7 }, starts: [] }))
   const failed = [

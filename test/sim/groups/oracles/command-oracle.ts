@@ -81,7 +81,7 @@ export class CommandOracle {
     this.#demand(open.length <= config.maxOpen, 'G7', `left ${open.length} records open`)
     const holders =
       mode === 'queue'
-        ? open.filter(({ state }) => state === 'leased').map(({ delivery }) => delivery)
+        ? open.filter(({ state }) => state === 'running').map(({ delivery }) => delivery)
         : partitions.map(({ fence }) => fence)
     this.#demand(
       deliveries.every((id) => holders.includes(id)),

@@ -29,5 +29,5 @@ export async function firstOffset(
   const path = `/v1/topics/${topic}/partitions/${partition}/offsets${query}`
   const { status, body } = await call(url, path, { signal: AbortSignal.timeout(ASK_MS_MAX) })
   if (status !== 200) throw new Error(`${url}${path} answered ${status}: ${JSON.stringify(body)}`)
-  return Number(body['earliest'])
+  return Number(body['logStart'])
 }

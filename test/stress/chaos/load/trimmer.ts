@@ -38,11 +38,11 @@ const TO_THE_END_CHANCE = 0.2
 /** When the first offset of a partition advanced. Each advance is only known to lie between two reads. */
 export class Advances {
   readonly #between: { readonly fromMs: number; readonly toMs: number }[] = []
-  #last = { earliest: Infinity, askedMs: 0 }
+  #last = { logStart: Infinity, askedMs: 0 }
 
-  observe(earliest: number, askedMs: number, answeredMs: number): void {
-    if (earliest > this.#last.earliest) this.#between.push({ fromMs: this.#last.askedMs, toMs: answeredMs })
-    this.#last = { earliest, askedMs }
+  observe(logStart: number, askedMs: number, answeredMs: number): void {
+    if (logStart > this.#last.logStart) this.#between.push({ fromMs: this.#last.askedMs, toMs: answeredMs })
+    this.#last = { logStart, askedMs }
   }
 
   /** The latest possible time of the first advance that certainly followed `atMs`. */
@@ -148,21 +148,21 @@ export class Trimmer {
     const askedMs = Date.now()
     const answer = await this.#ask(`${path}/offsets?consistency=linearizable`, {})
     if (answer === undefined) return
-    const earliest = Number(answer['earliest'])
-    this.observed(partition, earliest)
-    if (earliest < shownFrom)
+    const logStart = Number(answer['logStart'])
+    this.observed(partition, logStart)
+    if (logStart < shownFrom)
       this.#options.wrong(
-        `Partition ${partition} begins at ${earliest}, and was trimmed up to ${shownFrom} before.`,
+        `Partition ${partition} begins at ${logStart}, and was trimmed up to ${shownFrom} before.`,
       )
     const advances = this.#advances.get(partition) ?? new Advances()
     this.#advances.set(partition, advances)
-    advances.observe(earliest, askedMs, Date.now())
-    await this.#judgeAge(path, partition, earliest)
+    advances.observe(logStart, askedMs, Date.now())
+    await this.#judgeAge(path, partition, logStart)
   }
 
-  async #judgeAge(path: string, partition: number, earliest: number): Promise<void> {
+  async #judgeAge(path: string, partition: number, logStart: number): Promise<void> {
     const { retentionMs, wrong } = this.#options
-    const storedMs = this.#truth.storedMs(this.#topic, partition, earliest)
+    const storedMs = this.#truth.storedMs(this.#topic, partition, logStart)
     if (retentionMs === null || storedMs === undefined) return
     const ageMs = Math.round(Date.now() - storedMs)
     // While trimming is delayed, new records get no checkpoint. They age from the trim that gives them one.
@@ -173,7 +173,7 @@ export class Trimmer {
     this.#lateLooks.set(partition, lateLooks)
     if (lateLooks >= LATE_LOOKS_MAX)
       wrong(
-        `Partition ${partition} begins at ${earliest}, which is ${ageMs} ms old and kept for ${retentionMs}.`,
+        `Partition ${partition} begins at ${logStart}, which is ${ageMs} ms old and kept for ${retentionMs}.`,
       )
   }
 

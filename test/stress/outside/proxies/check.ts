@@ -92,7 +92,7 @@ async function checkIngests(topicUrl: string, proxy: Proxy, folder: string): Pro
   for (let round = 0; round < ROUNDS; round++)
     assert.deepEqual(await ingest('readme'), complete(README_LINES))
   const { body } = await call(topicUrl, '/partitions/0/offsets?consistency=linearizable')
-  assert.equal(body['latest'], ROUNDS * README_LINES)
+  assert.equal(body['highWatermark'], ROUNDS * README_LINES)
   assert.deepEqual(await ingest('large', '?receipts=false'), complete(LARGE_LINES, 0))
   if (proxy.isFullDuplex) assert.deepEqual(await ingest('large'), complete(LARGE_LINES))
   const broken = await ingest('broken')

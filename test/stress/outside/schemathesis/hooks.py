@@ -59,7 +59,7 @@ RIGHT_REJECTIONS = re.compile(
             # Which brokers exist is not a matter of the schema.
             "There is no broker",
             # Nor is the state of a key, or which topics are internal.
-            r"The key \w+ expired at",
+            r"The API key \w+ expired at",
             "Only a partition of an internal topic can be reset",
             # This depends on the group's mode.
             "An ordered group cannot replay",
@@ -77,7 +77,7 @@ RIGHT_REJECTIONS_BY_OPERATION = {
     "restoreApiKeys": "The body is larger than",
     # Fields that need or exclude each other, and the syntax of cron expressions, time zones and header names.
     "putSchedule": "has both|has no record|has none of|Only 'cron'|Only a schedule with|cron expression|no time zone|valid header name|would be due",
-    "moveSchedule": "has (both|neither) 'delay'|would be due",
+    "updateSchedule": "has (both|neither) 'delay'|would be due",
     # The format uri allows any scheme and any host, and header names are the keys of a map.
     "putWebhook": "expected an https:// or http:// URL|cannot use this URL|expected valid header names",
     # The format date-time has no bounds.

@@ -28,7 +28,7 @@ test('the audit log of three brokers', async (t) => {
 
   await t.test('the first key creates the topic, and is its first event', async () => {
     const first = await event({ event: 'createApiKey', principal: 'anonymous' })
-    assert.deepEqual(first.changes, { name: 'ops', grants: ['admin'], keyId: cluster.admin.id })
+    assert.deepEqual(first.changes, { name: 'ops', grants: ['admin'], apiKeyId: cluster.admin.id })
     const { body } = await as(admin, `GET ${AUDIT}`)
     assert.equal((body['partitions'] as unknown[]).length, 1)
     assert.equal((body['config'] as { retentionMs: number }).retentionMs, 90 * 86_400_000)
@@ -121,7 +121,7 @@ test('the audit log of three brokers', async (t) => {
         ['POST /v1/api-keys', { name, grants: [] }],
         ['POST /v1/api-keys', { name: 'plain', grants: [`read:${name}`] }],
       ] as const)
-        assert.match(String((await as(admin, line, { body })).body['detail']), /looks like a key/, line)
+        assert.match(String((await as(admin, line, { body })).body['detail']), /looks like an API key/, line)
 
     const long = 'o'.repeat(240)
     await as(admin, `PUT /v1/topics/${'%6f'.repeat(240)}`, { body: { partitions: 1 } })

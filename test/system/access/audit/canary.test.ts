@@ -151,7 +151,7 @@ test('one broker with every kind of credential', async (t) => {
       await send('DELETE /v1/topics/last', asAdmin)
       const { stderr } = await broker.stop()
       assert.equal(
-        matching(loggedEvents(stderr), { event: 'alterApiKey', address: '192.0.2.1', proxy: '127.0.0.1' })
+        matching(loggedEvents(stderr), { event: 'updateApiKey', address: '192.0.2.1', proxy: '127.0.0.1' })
           .length,
         1,
       )

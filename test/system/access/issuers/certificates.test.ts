@@ -72,7 +72,7 @@ test('client certificates at a real broker', async (t) => {
       await whoami(await authority.issue({ commonName: 'ops', expiresAtMs: Date.now() - 5_000 })),
       /CERT_HAS_EXPIRED/,
     )
-    assert.match(await whoami({ ...ops, headers: { authorization: 'Bearer x' } }), /not a key/)
+    assert.match(await whoami({ ...ops, headers: { authorization: 'Bearer x' } }), /not an API key/)
   })
 
   await t.test('a name cannot smuggle in another', async () => {

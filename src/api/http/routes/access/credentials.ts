@@ -36,8 +36,8 @@ const callerSchema = z
     principal: z
       .string()
       .openapi({ description: 'Identifies the caller in the audit log.', example: 'api-key:KijqdREQEUr1' }),
-    name: z.string().describe('The name of the key, followed by the subject of a token.'),
-    isOpen: z.boolean().describe('The cluster has no keys and asks for none.'),
+    name: z.string().describe('The name of the API key, followed by the subject of a token.'),
+    isOpen: z.boolean().describe('The cluster has no API keys and asks for none.'),
     grants: grantsSchema('What the caller may do.'),
     limits: limitsSchema,
     remaining: remainingSchema,
@@ -52,7 +52,7 @@ const callerSchema = z
 const tokenSpecSchema = z
   .strictObject({
     grants: grantsSchema(
-      'A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.',
+      'A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.',
     ).optional(),
     subject: z
       .string()
@@ -147,8 +147,8 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       access: 'credentials',
       summary: 'Create a short-lived token for a browser or an end user',
       description:
-        'A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking ' +
-        'the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap.',
+        'An API key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking ' +
+        'the API key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap.',
       request: {
         body: {
           content: json(tokenSpecSchema, { grants: ['read:stock-eu'], subject: 'ada' }),
@@ -179,7 +179,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       description:
         `A ticket works once, at any broker, within ${TICKET_LIFETIME_MS / 1_000} s. The connection that it opens ` +
         'has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not ' +
-        'with a key, if it is for an end user.',
+        'with an API key, if it is for an end user.',
       request: {
         body: { content: json(ticketSpecSchema, { origin: 'https://shop.example' }), required: false },
       },
@@ -201,7 +201,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       access: 'credentials',
       summary: 'Log a browser in, for the broker’s own pages',
       description:
-        'Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts ' +
+        'Exchanges the API key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts ' +
         '12 hours at most, and never longer than those credentials. The cookie counts only on pages that this ' +
         'broker serves. An open cluster sets none.',
       responses: { 204: { description: 'Logged in.', headers: cookieHeaders } },
@@ -229,7 +229,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       access: 'public',
       summary: 'Remove the login cookie from the browser',
       description:
-        'Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.',
+        'Brokers store no logins, so a copy of the cookie stays valid until it expires or its API key is revoked.',
       responses: { 204: { description: 'Logged out.', headers: cookieHeaders } },
       problems: ['invalid-config'],
     },

@@ -267,7 +267,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const issuers = c.env.direct.access.issuers().filter((issuer) => issuer.kind === 'jwt')
       if (issuers.length === 0)
         throw new SynodError('not-found', 'This cluster accepts no JWTs.', {
-          hint: 'Use a key, or add an issuer with `synod issuer set`.',
+          hint: 'Use an API key, or add an issuer with `synod issuer set`.',
         })
       // Do not advertise issuers whose public keys were entered by hand, because a client cannot contact them for a token.
       const servers = issuers.filter(({ jwks, issuer }) => jwks === undefined && URL.canParse(issuer))

@@ -50,7 +50,7 @@ const keyId = z.string().regex(KEY_ID, 'expected the 12 characters after synod_k
 })
 const keyParams = z.object({ apiKey: keyId })
 const name = z.string().regex(KEY_NAME).describe('A label for people. It need not be unique.')
-const grants = grantsSchema('What the key allows.')
+const grants = grantsSchema('What the API key allows.')
 
 export const keySchema = z
   .object({
@@ -58,15 +58,15 @@ export const keySchema = z
     name,
     grants,
     limits: limitsSchema,
-    createdAt: time('When the key was created.').optional(),
-    expiresAt: time('When the key expires.').optional(),
+    createdAt: time('When the API key was created.').optional(),
+    expiresAt: time('When the API key expires.').optional(),
   })
   .openapi('ApiKey')
 const usedKeySchema = z
   .object({
     ...keySchema.shape,
     lastUsedAt: time(
-      'When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.',
+      'When the API key or one of its tokens was last used, to within a second. Brokers forget it when they restart.',
     ).optional(),
   })
   .openapi('ApiKeyDetails')
@@ -87,7 +87,7 @@ const keySpecSchema = z
     name,
     grants,
     limits: limitsSchema.optional(),
-    expiresAt: givenTime('When the key expires. Default: never.').optional(),
+    expiresAt: givenTime('When the API key expires. Default: never.').optional(),
   })
   .openapi('ApiKeySpec')
 const keyChangeSchema = z
@@ -95,7 +95,7 @@ const keyChangeSchema = z
     name: name.optional(),
     grants: grantsSchema('Replaces all grants.').optional(),
     limits: limitsChangeSchema.optional(),
-    expiresAt: givenTime('When the key expires. `null` means never.').nullable().optional(),
+    expiresAt: givenTime('When the API key expires. `null` means never.').nullable().optional(),
   })
   .openapi('ApiKeyChange')
 
@@ -112,9 +112,9 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'createApiKey',
       tags: ['access'],
       access: 'admin',
-      summary: 'Create a key',
+      summary: 'Create an API key',
       description:
-        'Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret.',
+        'Once the first API key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret.',
       request: { body: { content: json(keySpecSchema, KEY_SPEC), required: true } },
       responses: { 201: jsonResponse('Created.', createdKeySchema, etagHeaders) },
       problems: [...INVALID_BODY, ...CHANGE_CODES],
@@ -125,7 +125,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const [created, ended] = await endingWork(c.env, undefined, () =>
         c.env.direct.access.createApiKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
       )
-      c.env.changes?.set('keyId', created.value.id)
+      c.env.changes?.set('apiKeyId', created.value.id)
       c.header('ETag', etagOf(created.value))
       return c.json(
         { secret: created.text, ...changedKeyJson(created), ended: ended && ownedWorkJson(ended) },
@@ -140,10 +140,10 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listApiKeys',
       tags: ['access'],
       access: 'admin',
-      summary: 'List the keys, without their secrets',
-      description: 'The entry `anonymous` comes first. The keys follow, sorted by id.',
+      summary: 'List the API keys, without their secrets',
+      description: 'The entry `anonymous` comes first. The API keys follow, sorted by id.',
       request: { query: pageQuery },
-      responses: { 200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('ApiKeyList')) },
+      responses: { 200: jsonResponse('A page of API keys.', listSchema(keySchema).openapi('ApiKeyList')) },
       problems: ['invalid-cursor'],
     },
     handle: (c) => {
@@ -163,19 +163,19 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'getApiKey',
       tags: ['access'],
       access: 'admin',
-      summary: 'Show a key, without its secret',
+      summary: 'Show an API key, without its secret',
       description:
         '`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker.',
       request: { params: keyParams },
-      responses: { 200: jsonResponse('The key.', usedKeySchema, etagHeaders) },
+      responses: { 200: jsonResponse('The API key.', usedKeySchema, etagHeaders) },
       problems: ['not-found'],
     },
     handle: async (c) => {
       const { apiKey: id } = c.req.valid('param')
       const key = c.env.direct.access.key(id)
       if (key === undefined)
-        throw new SynodError('not-found', `There is no key ${id}.`, {
-          hint: 'List the keys with GET /v1/api-keys.',
+        throw new SynodError('not-found', `There is no API key ${id}.`, {
+          hint: 'List the API keys with GET /v1/api-keys.',
         })
       c.header('ETag', etagOf(key))
       const usedAtMs = await c.env.direct.access.lastUsedAtMs(id)
@@ -189,12 +189,12 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     route: {
       method: 'patch',
       path: '/v1/api-keys/{apiKey}',
-      operationId: 'alterApiKey',
+      operationId: 'updateApiKey',
       tags: ['access'],
       access: 'admin',
-      summary: 'Change the grants, limits, name or expiry of a key',
+      summary: 'Change the grants, limits, name or expiry of an API key',
       description:
-        'A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open ' +
+        'A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open ' +
         'connections. Give `anonymous` read or produce grants to make topics public.',
       request: {
         params: keyParams,
@@ -229,9 +229,9 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'revokeApiKey',
       tags: ['access'],
       access: 'admin',
-      summary: 'Revoke a key and its tokens',
+      summary: 'Revoke an API key and its tokens',
       description:
-        'Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops.',
+        'Responds when all live brokers reject the API key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops.',
       request: { params: keyParams, headers: ifMatch },
       responses: { 200: jsonResponse('Revoked.', changedKeySchema) },
       problems: ['not-found', 'etag-mismatch', ...CHANGE_CODES],

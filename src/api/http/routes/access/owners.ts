@@ -14,7 +14,7 @@ const params = z.object({
     )
     .openapi({
       description:
-        '`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.',
+        '`api-key:ID` for an API key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.',
       example: 'api-key:KijqdREQEUr1',
     }),
 })
@@ -60,7 +60,7 @@ const transferSchema = z
     apiKeyId: z
       .string()
       .regex(/^[\dA-Za-z]{12}$/, 'expected the 12 characters after synod_key_')
-      .describe('The id of the key that becomes the owner.'),
+      .describe('The id of the API key that becomes the owner.'),
   })
   .openapi('WorkTransfer')
 
@@ -86,15 +86,15 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'transferOwnedWork',
       tags: ['access'],
       access: 'admin',
-      summary: 'Give the schedules, webhooks and dead letters of an owner to a key',
+      summary: 'Give the schedules, webhooks and dead letters of an owner to an API key',
       description:
-        'Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the ' +
+        'Those that were stopped go on where they were, and records that are overdue are appended at once. The API key needs the ' +
         'grants for all of them. The request is safe to repeat.',
       request: {
         params,
         body: { content: json(transferSchema, { apiKeyId: 'KijqdREQEUr1' }), required: true },
       },
-      responses: { 200: jsonResponse('The work that the key has taken over.', ownedWorkSchema) },
+      responses: { 200: jsonResponse('The work that the API key has taken over.', ownedWorkSchema) },
       problems: [
         ...INVALID_BODY,
         ...UNREACHABLE,

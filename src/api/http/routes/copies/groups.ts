@@ -71,8 +71,8 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
       access: 'copy-groups',
       summary: 'Read the consumer groups of a topic, for a backup',
       description:
-        'Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased ' +
-        'records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done.',
+        'Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with running ' +
+        'records as delayed. Read the groups before the bounds of any partition, so that the backup has all that they have done.',
       request: { params: topicParams, query: pageQuery.pick({ pageToken: true }) },
       responses: {
         200: jsonResponse('A page of groups.', listSchema(groupCopySchema).openapi('GroupCopyList')),

@@ -26,27 +26,31 @@ const digest = (length: number, description: string) =>
 const keyCopySchema = z
   .strictObject({
     ...keySchema.shape,
-    createdAt: givenTime('When the key was created.').optional(),
-    expiresAt: givenTime('When the key expires.').optional(),
+    createdAt: givenTime('When the API key was created.').optional(),
+    expiresAt: givenTime('When the API key expires.').optional(),
     hash: digest(43, 'The SHA-256 of the secret. Only `anonymous` has none.').optional(),
     scram: z
       .strictObject({ sha256: digest(86, 'For SCRAM-SHA-256.'), sha512: digest(171, 'For SCRAM-SHA-512.') })
       .optional()
       .describe(
-        'The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.',
+        'The verifiers for Kafka’s clients. Their holder can pose as a broker towards this API key’s clients.',
       ),
   })
   .openapi('ApiKeyCopy')
 type KeyCopy = z.infer<typeof keyCopySchema>
 
 const restoreSchema = z
-  .strictObject({ items: bounded(z.array(keyCopySchema).max(KEYS_PER_RESTORE_MAX)).describe('The keys.') })
+  .strictObject({
+    items: bounded(z.array(keyCopySchema).max(KEYS_PER_RESTORE_MAX)).describe('The API keys.'),
+  })
   .openapi('ApiKeyCopies')
 
 const restoredSchema = z
   .object({
-    restored: z.array(z.string()).describe('The ids of the keys that work again from now on.'),
-    existing: z.array(z.string()).describe('The ids that the cluster already had. These keys are unchanged.'),
+    restored: z.array(z.string()).describe('The ids of the API keys that work again from now on.'),
+    existing: z
+      .array(z.string())
+      .describe('The ids that the cluster already had. These API keys are unchanged.'),
     brokersBehind,
     ended: ownedWorkSchema.optional(),
   })
@@ -72,13 +76,13 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listApiKeyCopies',
       tags: ['tools'],
       access: 'admin',
-      summary: 'Read the keys with their hashes, for a backup',
+      summary: 'Read the API keys with their hashes, for a backup',
       description:
         'Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of ' +
         'one page fit into one restore.',
       request: { query: pageQuery.pick({ pageToken: true }) },
       responses: {
-        200: jsonResponse('A page of keys.', listSchema(keyCopySchema).openapi('ApiKeyCopyList')),
+        200: jsonResponse('A page of API keys.', listSchema(keyCopySchema).openapi('ApiKeyCopyList')),
       },
       problems: ['invalid-cursor', ...UNREACHABLE],
     },
@@ -113,10 +117,10 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'restoreApiKeys',
       tags: ['tools'],
       access: 'admin',
-      summary: 'Restore keys, so that their secrets work again',
+      summary: 'Restore API keys, so that their secrets work again',
       description:
-        'Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first ' +
-        'key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first.',
+        'Adds all API keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first ' +
+        'API key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first.',
       request: { body: { content: json(restoreSchema, KEY_COPIES), required: true } },
       responses: { 200: jsonResponse('Restored.', restoredSchema) },
       problems: [...INVALID_BODY, 'invalid-config', 'upgrade-unfinished', ...UNREACHABLE],
@@ -131,7 +135,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       )
       const restored = [...result.value]
       c.env.changes?.set(
-        'keys',
+        'apiKeys',
         shown.filter(({ id }) => restored.includes(id)),
       )
       const existing = items.map(({ id }) => id).filter((id) => !restored.includes(id))

@@ -142,7 +142,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     route: {
       method: 'patch',
       path: GROUP_PATH,
-      operationId: 'alterGroup',
+      operationId: 'updateGroup',
       tags: ['groups'],
       access: 'manage',
       summary: 'Pause or resume a consumer group, or change its settings',

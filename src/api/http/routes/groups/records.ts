@@ -38,8 +38,8 @@ import { failuresShape } from './status.ts'
 const PAGE_KEY = /^\d{1,15}:\d{1,5}@\d{1,15}$/
 
 const recordStateSchema = z.enum(RECORD_STATES).openapi({
-  description: '`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.',
-  example: 'waiting',
+  description: '`running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.',
+  example: 'delayed',
 })
 
 const errorSchema = z
@@ -60,10 +60,10 @@ const groupRecordSchema = z
       .optional()
       .describe('The caller may not read the topic, so the timestamp and content are omitted.'),
     ...failuresShape,
-    holder: z.string().optional().describe('Leased: the name of the worker, if it gave one.'),
-    leasedAt: time('Leased: since when. Omitted for members, which report only positions.').optional(),
+    holder: z.string().optional().describe('Running: the name of the worker, if it gave one.'),
+    leasedAt: time('Running: since when. Omitted for members, which report only positions.').optional(),
     nextAttemptAt: time(
-      'Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.',
+      'Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.',
     ).optional(),
     parkedAt: time('Parked: since when.').optional(),
   })
@@ -100,7 +100,7 @@ const actionSchema = z
     action: z
       .enum(Object.keys(RECORD_ACTIONS) as [RecordAction])
       .describe(
-        '`retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked ' +
+        '`retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked ' +
           'records again, starting at attempt 1. `dismiss` treats parked records as done.',
       ),
     records: recordIdsSchema('The records to change.').optional(),
@@ -123,11 +123,11 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listGroupRecords',
       tags: ['groups'],
       access: 'see-group',
-      summary: 'List the records that are running, waiting or parked',
+      summary: 'List the records that are running, delayed or parked',
       description:
-        'Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early ' +
+        'Running records are sorted by the start of their lease, and others by partition and offset. A page ends early ' +
         'when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased ' +
-        'or waiting. Keys, values and headers need the right to read the topic.',
+        'or delayed. Keys, values and headers need the right to read the topic.',
       request: {
         params: groupParams,
         query: recordListQuery,
@@ -144,7 +144,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listGroupErrors',
       tags: ['groups'],
       access: 'see-group',
-      summary: 'Count the running, waiting or parked records by their last error',
+      summary: 'Count the running, delayed or parked records by their last error',
       description:
         'Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or ' +
         'numbers are one error.',
@@ -171,7 +171,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
         'state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order.',
       request: {
         params: groupParams,
-        body: { content: json(actionSchema, { action: 'retry', state: 'waiting' }), required: true },
+        body: { content: json(actionSchema, { action: 'retry', state: 'delayed' }), required: true },
       },
       responses: { 200: jsonResponse('Done.', actedSchema) },
       problems: [...GROUP_CODES, ...INVALID_BODY],

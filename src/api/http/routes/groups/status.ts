@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
 import { timeText } from '../../../../base/time/timestamp.ts'
-import type { Topic } from '../../../../base/topic.ts'
 import {
   GROUP_STATE_NAMES,
   LAG_HISTORY,
@@ -23,9 +22,16 @@ import {
   recordIdSchema,
 } from '../../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../../api/paging.ts'
-import { topicParams } from '../../api/parameters.ts'
+import {} from '../../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
-import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../../api/schemas.ts'
+import {
+  brokerIdSchema,
+  count,
+  listSchema,
+  partitionNumber,
+  time,
+  topicNameSchema,
+} from '../../api/schemas.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './admin.ts'
 
@@ -35,6 +41,7 @@ const PAGE_KEYS = {
 }
 
 const groupListQuery = listQuery.extend({
+  topic: topicNameSchema.optional().describe('List only the groups of this topic.'),
   sort: z
     .enum(['name', 'state'])
     .optional()
@@ -58,8 +65,8 @@ export const progressShape = {
     'Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.',
   ),
   lagMs: count('The age of the oldest record that counts as lag, or 0.'),
-  leased: count('Records that are running. Of a member, only the first in each partition counts.'),
-  waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),
+  running: count('Records that are running. Of a member, only the first in each partition counts.'),
+  delayed: count('Records that wait for a retry, or for an earlier record with the same key.'),
   parked: count('Records that have used up their attempts, or that were parked on purpose.'),
   longestRunning: z
     .object({
@@ -73,7 +80,7 @@ export const progressShape = {
   stuckPartitions: count('Ordered partitions that wait for a failing record.'),
   fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
   blockedBy: z
-    .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
+    .enum(['running', 'delayed', 'parked', 'key', 'shard'])
     .optional()
     .describe(
       'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
@@ -94,7 +101,7 @@ export const progressShape = {
 const groupSummarySchema = z
   .object({
     ...headShape,
-    members: count('The members of an ordered group. HTTP workers and queue workers are not members.'),
+    memberCount: count('The members of an ordered group. HTTP workers and queue workers are not members.'),
     ...progressShape,
   })
   .openapi('GroupSummary')
@@ -122,7 +129,7 @@ const memberSchema = z
   .object({
     member: anyMemberSchema,
     partitions: z.array(partitionNumber).describe('Empty for a standby member.'),
-    leased: count(
+    running: count(
       'Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.',
     ),
     heardMs: count('The time since the member’s lease was last renewed.'),
@@ -150,8 +157,8 @@ const groupPartitionSchema = z
         description: 'The record at `nextOffset` keeps failing and holds up an ordered partition.',
       })
       .optional(),
-    leased: count('Records that queue workers or HTTP workers hold. Members report theirs in `members`.'),
-    waiting: progressShape.waiting,
+    running: count('Records that queue workers or HTTP workers hold. Members report theirs in `members`.'),
+    delayed: progressShape.delayed,
     parked: progressShape.parked,
   })
   .openapi('GroupPartition')
@@ -161,9 +168,9 @@ const groupStatusSchema = z
     ...definitionShape,
     ...progressShape,
     coordinator: brokerIdSchema('The broker that currently manages the group.'),
-    open: count('Records that count towards `maxOpen`: leased, waiting or parked.'),
+    open: count('Records that count towards `maxOpen`: running, delayed or parked.'),
     lost: count(
-      'Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.',
+      'Records that were trimmed before they were acknowledged, and delayed or parked ones that were erased or expired.',
     ),
     members: z.array(memberSchema),
     partitions: z.array(groupPartitionSchema),
@@ -193,32 +200,14 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listGroups',
       tags: ['groups'],
       access: 'credentials',
-      summary: 'List the consumer groups of all topics',
+      summary: 'List the consumer groups',
       description:
         'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
       request: { query: groupListQuery },
       responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
-      problems: ['invalid-cursor', ...UNREACHABLE],
-    },
-    handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/groups',
-      operationId: 'listTopicGroups',
-      tags: ['groups'],
-      access: 'see-topic',
-      summary: 'List the consumer groups of a topic',
-      description: 'Lists the groups that the caller may see, sorted by name.',
-      request: { params: topicParams, query: groupListQuery },
-      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
       problems: [...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE],
     },
-    handle: async (c) => {
-      const topic = await findTopic(c.env, c.req.valid('param').topic)
-      return c.json(await list(c.env, topic, c.req.valid('query')), 200)
-    },
+    handle: async (c) => c.json(await list(c.env, c.req.valid('query')), 200),
   }),
   endpoint({
     route: {
@@ -263,11 +252,9 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function list(
-  context: RequestContext,
-  topic: Topic | undefined,
-  query: z.infer<typeof groupListQuery>,
-) {
+async function list(context: RequestContext, query: z.infer<typeof groupListQuery>) {
+  if (query.topic !== undefined) context.authorize({ rule: 'see-topic', topic: query.topic })
+  const topic = query.topic === undefined ? undefined : await findTopic(context, query.topic)
   const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort])
   const position = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!
@@ -293,7 +280,7 @@ async function list(
 
 function groupSummaryJson(group: GroupSummary): z.infer<typeof groupSummarySchema> {
   const { name, topic, mode, paused, members } = group
-  return { name, topic, mode, paused, members, ...progressJson(group) }
+  return { name, topic, mode, paused, memberCount: members, ...progressJson(group) }
 }
 
 function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusSchema> {
@@ -303,10 +290,10 @@ function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusSchema> 
     coordinator: String(group.coordinator),
     open: group.open,
     lost: group.lost,
-    members: group.members.map(({ member, partitions, leased, heardMs }) => ({
+    members: group.members.map(({ member, partitions, running, heardMs }) => ({
       member,
       partitions: [...partitions],
-      leased,
+      running,
       heardMs: Math.round(heardMs),
     })),
     partitions: group.partitions.map(({ oldestAtMs, ...partition }) => ({
@@ -319,13 +306,13 @@ function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusSchema> 
 function progressJson(group: Omit<GroupSummary, 'members'>) {
   const { lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAtMs } =
     group
-  const { verdict, leased, waiting, longestRunning: longest } = group
+  const { verdict, running, delayed, longestRunning: longest } = group
   return {
     verdict,
     lag,
     lagMs,
-    leased,
-    waiting,
+    running,
+    delayed,
     parked,
     longestRunning: longest && {
       record: recordIdText(longest),

@@ -57,7 +57,10 @@ const nameSchema = z
   .regex(WEBHOOK_NAME, WEBHOOK_NAME_HINT)
   .openapi({ description: 'The name of a webhook.', example: 'shop' })
 const params = topicParams.extend({ webhook: nameSchema })
-const query = pageQuery.extend({ limit: integerParameter('The maximum number of items.', PAGE_LIMIT) })
+const query = pageQuery.extend({
+  topic: topicNameSchema.optional().describe('List only the webhooks of this topic.'),
+  limit: integerParameter('The maximum number of items.', PAGE_LIMIT),
+})
 
 const urlSchema = z
   .string()
@@ -222,33 +225,20 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'listWebhooks',
       tags: ['webhooks'],
       access: 'credentials',
-      summary: 'List the webhooks of all topics',
+      summary: 'List the webhooks',
       description: 'Lists those of the topics that the caller may manage, sorted by topic, then by name.',
       request: { query },
-      responses: listResponse,
-      problems: LIST_CODES,
-    },
-    handle: async (c) => {
-      await c.env.direct.topics.catchUp()
-      return c.json(await list(c.env, undefined, c.req.valid('query')), 200)
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/webhooks',
-      operationId: 'listTopicWebhooks',
-      tags: ['webhooks'],
-      access: 'manage',
-      summary: 'List the webhooks of a topic',
-      description: 'Sorted by name.',
-      request: { params: topicParams, query },
       responses: listResponse,
       problems: [...TOPIC_MISSING, ...LIST_CODES],
     },
     handle: async (c) => {
-      const { name } = await findTopic(c.env, c.req.valid('param').topic, { linearizable: true })
-      return c.json(await list(c.env, name, c.req.valid('query')), 200)
+      const { topic } = c.req.valid('query')
+      if (topic === undefined) await c.env.direct.topics.catchUp()
+      else {
+        c.env.authorize({ rule: 'manage', topic })
+        await findTopic(c.env, topic, { linearizable: true })
+      }
+      return c.json(await list(c.env, c.req.valid('query')), 200)
     },
   }),
   endpoint({
@@ -323,8 +313,7 @@ function isReceiverUrl(text: string): boolean {
 
 async function list(
   context: RequestContext,
-  topic: string | undefined,
-  { limit = PAGE_LIMIT.default, pageToken }: z.infer<typeof query>,
+  { topic, limit = PAGE_LIMIT.default, pageToken }: z.infer<typeof query>,
 ) {
   const after = pageToken === undefined ? '' : decodePageToken(pageToken, PAGE_KEY)
   const found = visibleWebhooks(context, topic, after, limit)

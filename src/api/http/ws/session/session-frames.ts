@@ -233,7 +233,7 @@ const auth = z
     type: z.literal('auth'),
     id,
     token: bounded(z.string().min(1).max(AUTH_BYTES_MAX)).openapi({
-      description: 'A key, a token or a JWT.',
+      description: 'An API key, a token or a JWT.',
     }),
   })
   .openapi('AuthFrame', {

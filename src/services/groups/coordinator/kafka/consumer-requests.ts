@@ -56,7 +56,7 @@ export async function onConsumerBeat(
     // Record the heartbeat in each subscribed topic's group too, because their status shows when the member was last heard.
     const id = { member: nameInGroups(consumer), instance: KAFKA_INSTANCE }
     const groups = membershipsOf(consumer, machine.named(beat.name)).map(({ group }) => group.id)
-    members.leases.hear(groups.map((group) => ({ ...id, group, client: 'new', leased: 0, seen: 0 })))
+    members.leases.hear(groups.map((group) => ({ ...id, group, client: 'new', running: 0, seen: 0 })))
   }
   const answer = machine.answerConsumer(beat)
   if (answer !== undefined) return answer

@@ -44,7 +44,7 @@ export function classicMemberStatuses(
       return {
         member: member.member,
         partitions: group.partitions.map(({ index }) => index).filter((index) => assigned.has(index)),
-        leased: 0,
+        running: 0,
         heardMs: classic.sessions.heardMs(member),
       }
     })

@@ -40,7 +40,7 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   const { id, selection, config, revision, open, lost } = group
   const members = memberPartitions(group).map((member) => ({
     ...member,
-    leased: coordinator.members.leases.leasedCount(id, member.member),
+    running: coordinator.members.leases.leasedCount(id, member.member),
     heardMs: coordinator.members.leases.heardMs(id, member.member),
   }))
   const { summary, partitions } = await measure(coordinator, group, topic)
@@ -100,8 +100,8 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     members: leadership.machine.memberCount(group),
     lag: totalLag(views),
     lagMs,
-    leased: work.leased,
-    waiting: work.waiting,
+    running: work.running,
+    delayed: work.delayed,
     parked,
     longestRunning: work.longestRunning,
     unknownPartitions: views.filter(({ lag }) => lag === undefined).length,
@@ -181,36 +181,36 @@ function heldPartitions({ host }: ShardLeadership, topic: Topic) {
 /** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */
 function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   const moment = momentOf(leadership, group)
-  const counts = { leased: 0, waiting: 0, retrying: 0, rerunning: 0, delayed: 0, heldByKey: 0 }
+  const counts = { running: 0, delayed: 0, retrying: 0, rerunning: 0, notDue: 0, heldByKey: 0 }
   for (const partition of group.partitions) counts.heldByKey += heldByKey(partition)
-  const stuck = { leased: [] as UnfinishedRecord[], waiting: [] as UnfinishedRecord[] }
+  const stuck = { running: [] as UnfinishedRecord[], delayed: [] as UnfinishedRecord[] }
   let longestRunning: GroupSummary['longestRunning']
   let [overdueMs, nextDueInMs] = [undefined, undefined] as (number | undefined)[]
   const countLeased = (record: UnfinishedRecord) => {
     const { partition, offset, holder, attempts, leasedAtMs } = record
-    counts.leased++
+    counts.running++
     if (attempts > 1) counts.rerunning++
-    if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.leased.push(record)
+    if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.running.push(record)
     const runningMs = leasedAtMs === undefined ? -1 : Math.max(0, Math.round(moment.wallMs - leasedAtMs))
     if (runningMs > (longestRunning?.runningMs ?? -1))
       longestRunning = { partition, offset, holder, runningMs }
   }
   const countWaiting = (record: UnfinishedRecord) => {
     const { attempts, dueAtMs } = record
-    counts.waiting++
+    counts.delayed++
     if (attempts > 0) counts.retrying++
     if (dueAtMs === undefined) return
     const inMs = dueAtMs - Math.round(moment.wallMs)
     if (inMs <= 0) overdueMs = Math.max(overdueMs ?? 0, -inMs)
-    else counts.delayed++
+    else counts.notDue++
     if (attempts > 0) nextDueInMs = Math.min(nextDueInMs ?? Infinity, inMs)
     if (group.mode === 'ordered' && (attempts >= STUCK_FAILURES || (attempts > 0 && inMs > STUCK_DELAY_MS)))
-      stuck.waiting.push(record)
+      stuck.delayed.push(record)
   }
-  visitRecords(group, ['leased', 'waiting'], moment, (record) =>
-    record.state === 'leased' ? countLeased(record) : countWaiting(record),
+  visitRecords(group, ['running', 'delayed'], moment, (record) =>
+    record.state === 'running' ? countLeased(record) : countWaiting(record),
   )
-  const work = { ...counts, stuck: [...stuck.leased, ...stuck.waiting], longestRunning, nextDueInMs }
+  const work = { ...counts, stuck: [...stuck.running, ...stuck.delayed], longestRunning, nextDueInMs }
   return { work, overdueMs }
 }
 
@@ -227,14 +227,12 @@ async function unreadAgeMs(
   await mapConcurrently(
     views,
     CONCURRENT_CALLS_MAX,
-    async ({ partition, oldestOffset, nextOffset, highWatermark = 0, leased, owner }) => {
+    async ({ partition, oldestOffset, nextOffset, highWatermark = 0, running, owner }) => {
       const own = group.partitions[partition]
       if (oldestOffset === undefined || own?.retryAt !== undefined) return
-      const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
+      const held = group.mode === 'queue' ? 0 : Math.max(running, Number(owner !== undefined))
       const ahead = lookahead.of(group, ranges.of(partition))
-      const offset = ahead
-        ? (ahead.offsets[running] ?? ahead.to)
-        : Math.max(oldestOffset, nextOffset + running)
+      const offset = ahead ? (ahead.offsets[held] ?? ahead.to) : Math.max(oldestOffset, nextOffset + held)
       if (offset >= highWatermark) return
       const atMs =
         offset === oldestOffset

@@ -58,7 +58,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   /** Running records that have had an attempt before. */
   readonly rerunning: number
   /** Waiting records that are not due yet. */
-  readonly delayed: number
+  readonly notDue: number
   /** Records that wait for an earlier one with the same key. */
   readonly heldByKey: number
   readonly nextDueInMs: number | undefined
@@ -76,7 +76,7 @@ type Rule = readonly [GroupState, applies: (facts: Facts) => boolean, text: (fac
 
 const BLOCKS = {
   parked: 'Too many records are parked, so it starts no new ones. Replay or dismiss them, or raise maxOpen.',
-  waiting: 'Too many records wait for a retry, so it starts no new ones. Fix what fails, or raise maxOpen.',
+  delayed: 'Too many records wait for a retry, so it starts no new ones. Fix what fails, or raise maxOpen.',
   key: 'Too many records wait for an earlier one with the same key, so it starts no new ones. Raise maxOpen.',
   shard: 'The groups in its shard have too many unfinished or parked records, so it starts no new ones.',
 }
@@ -98,7 +98,7 @@ const RULES: readonly Rule[] = [
   [
     'blocked',
     // Workers that have leased as many records as the group allows are busy, not blocked.
-    ({ blockedBy = 'leased' }) => blockedBy !== 'leased',
+    ({ blockedBy = 'running' }) => blockedBy !== 'running',
     (facts) => `${behind(facts)} ${BLOCKS[facts.blockedBy as keyof typeof BLOCKS]}`,
   ],
   ['stuck', ({ stuck }) => stuck.length > 0, (facts) => `${behind(facts)} ${stuckText(facts)}`],
@@ -188,7 +188,7 @@ const RULES: readonly Rule[] = [
     (facts) =>
       `${behind(facts)} ${facts.rates?.done ? 'It finishes records as fast as they arrive, so the lag stays the same.' : 'Its pace is not known yet.'}`,
   ],
-  ['working', ({ lag, lagMs, delayed }) => lag > 0 && (lagMs >= FRESH_MS || delayed > 0), workText],
+  ['working', ({ lag, lagMs, notDue }) => lag > 0 && (lagMs >= FRESH_MS || notDue > 0), workText],
   ['up-to-date', () => true, upToDateText],
 ]
 
@@ -268,7 +268,7 @@ function isUnattended({ lag, backlogMs, members, fetches, kafka }: Facts): boole
   return lag > 0 && backlogMs !== undefined && members + fetches === 0 && !kafka?.hasUnseenWorkers
 }
 
-/** Whether records have waited long for a worker or their key. Running and delayed ones do not count: more workers would not help. */
+/** Whether records have waited long for a worker or their key. Running and notDue ones do not count: more workers would not help. */
 function isBehind({ backlogMs = 0, heldByKey, lagMs }: Facts): boolean {
   return backlogMs >= FRESH_MS || (heldByKey > 0 && lagMs >= FRESH_MS)
 }
@@ -281,7 +281,7 @@ function gainOf({ rates: { done, appended } = { done: 0, appended: 0 } }: Facts)
 /** Which of the group's own settings holds records back, if any. */
 function limitText({
   config,
-  leased,
+  running,
   blockedBy,
   idleFetches,
   rates,
@@ -289,9 +289,9 @@ function limitText({
   backlogMs = 0,
 }: Facts): string | undefined {
   const { maxConcurrency, ratePerSecond } = config
-  if (leased >= (maxConcurrency ?? Infinity))
+  if (running >= (maxConcurrency ?? Infinity))
     return `maxConcurrency lets only ${plural(maxConcurrency!, 'record')} run at once.`
-  if (blockedBy === 'leased') return 'Its workers hold as many records as maxOpen allows.'
+  if (blockedBy === 'running') return 'Its workers hold as many records as maxOpen allows.'
   if (
     ratePerSecond !== null &&
     (idleFetches > 0 || (rates?.done ?? 0) >= ratePerSecond * (1 - 2 * RATE_NOISE))
@@ -323,7 +323,7 @@ function absence({ name }: Facts): string {
 
 function stuckText({ stuck }: Facts): string {
   const { partition, offset, state, attempts } = stuck[0]!
-  const failures = state === 'leased' ? attempts - 1 : attempts
+  const failures = state === 'running' ? attempts - 1 : attempts
   const first = `Partition ${partition} waits for record ${partition}@${offset}, which has failed ${failures === 1 ? 'once' : plural(failures, 'time')}.`
   return stuck.length === 1
     ? first
@@ -339,13 +339,13 @@ function parkedText(facts: Facts): string {
   return `${plural(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`
 }
 
-function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): string {
+function workText({ lag, running, notDue, retrying, longestRunning }: Facts): string {
   const longest =
     longestRunning &&
-    `, ${leased > 1 ? 'the longest ' : ''}for ${roughDurationText(longestRunning.runningMs)}`
+    `, ${running > 1 ? 'the longest ' : ''}for ${roughDurationText(longestRunning.runningMs)}`
   const sentences = [
-    ...(leased > 0 ? [`${plural(leased, 'record is', 'records are')} running${longest ?? ''}.`] : []),
-    ...(delayed > retrying ? [`${plural(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
+    ...(running > 0 ? [`${plural(running, 'record is', 'records are')} running${longest ?? ''}.`] : []),
+    ...(notDue > retrying ? [`${plural(notDue - retrying, 'record is', 'records are')} postponed.`] : []),
   ]
   return sentences.join(' ') || (retrying > 0 ? '' : `${plural(lag, 'record is', 'records are')} unfinished.`)
 }

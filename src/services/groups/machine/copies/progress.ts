@@ -131,8 +131,8 @@ export function encodeProgress({ partitions }: ConsumerGroup, at: number): strin
     for (const [offset, record] of own.records?.byOffset ?? []) {
       const { state, time, key } = record
       if (skips && state !== 'parked') continue
-      const timeMs = state === 'parked' ? Math.floor(time) : state === 'waiting' ? untilMs(time) : 0
-      const failures = failuresOf(state === 'leased' ? { ...record, attempts: record.attempts - 1 } : record)
+      const timeMs = state === 'parked' ? Math.floor(time) : state === 'delayed' ? untilMs(time) : 0
+      const failures = failuresOf(state === 'running' ? { ...record, attempts: record.attempts - 1 } : record)
       records.push({ partition: own.index, offset, isParked: state === 'parked', timeMs, key, ...failures })
     }
     if (!skips) backlogs.push(...(own.backlogs?.values() ?? []))
@@ -195,7 +195,7 @@ export function restoreProgress(state: ShardState, group: ConsumerGroup, progres
     state.setRecord(own, offset, {
       ...UNTRIED,
       ...failuresOf(record),
-      state: isParked ? 'parked' : 'waiting',
+      state: isParked ? 'parked' : 'delayed',
       time: isParked ? Math.min(timeMs, PARKED_AT_MS_MAX) : dueAt(timeMs),
       key: isByKey ? key : undefined,
     })

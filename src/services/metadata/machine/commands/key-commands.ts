@@ -20,8 +20,8 @@ export function storedLimits<Value extends z.ZodType>(value: Value) {
 
 const TOO_MANY_KEYS: CommandProblem = {
   code: 'invalid-config',
-  detail: `The cluster already has ${KEYS_MAX} keys.`,
-  hint: 'Revoke unused keys, and give tokens to end users.',
+  detail: `The cluster already has ${KEYS_MAX} API keys.`,
+  hint: 'Revoke unused API keys, and give tokens to end users.',
 }
 
 const storedKey = z.strictObject({
@@ -41,7 +41,7 @@ const createApiKey = defineCommand({
   fields: { key: storedKey },
   apply({ key }, { access }) {
     if (access.key(key.id) !== undefined)
-      return rejectWith({ code: 'internal', detail: `The key id ${key.id} is taken.` })
+      return rejectWith({ code: 'internal', detail: `The API key id ${key.id} is taken.` })
     if (access.keyTable.byHash.size >= KEYS_MAX) return rejectWith(TOO_MANY_KEYS)
     const created = { ...key, revision: 1 }
     access.keyTable.put(created)
@@ -121,8 +121,8 @@ const restoreApiKeys = defineCommand({
     if (hashes.size < secret.length || new Set(added.map(({ id }) => id)).size < added.length)
       return rejectWith({
         code: 'invalid-config',
-        detail: 'A key has no hash, or the same id or hash as another one.',
-        hint: 'Send the keys as you have received them.',
+        detail: 'An API key has no hash, or the same id or hash as another one.',
+        hint: 'Send the API keys as you have received them.',
       })
     if (access.keyTable.byHash.size + secret.length > KEYS_MAX) return rejectWith(TOO_MANY_KEYS)
     const anonymous = added.find(({ id }) => id === ANONYMOUS)
@@ -149,20 +149,20 @@ function anonymousProblem({ name, grants = [], expiresAtMs }: KeyChange): Comman
   return {
     code: 'invalid-config',
     detail: 'The anonymous entry takes only limits, and read and produce grants for ordinary topics.',
-    hint: 'Create a key for anything else.',
+    hint: 'Create an API key for anything else.',
   }
 }
 
 function revisionProblem({ id, revision }: Key, ifRevision: number | undefined): CommandProblem | undefined {
   if (ifRevision === undefined || ifRevision === revision) return undefined
-  return { code: 'etag-mismatch', detail: `The key ${id} has changed; its revision is ${revision}.` }
+  return { code: 'etag-mismatch', detail: `The API key ${id} has changed; its revision is ${revision}.` }
 }
 
 function missing(id: string): MetadataApplied {
   return rejectWith({
     code: 'not-found',
-    detail: `There is no key ${id}.`,
-    hint: 'List the keys with GET /v1/api-keys.',
+    detail: `There is no API key ${id}.`,
+    hint: 'List the API keys with GET /v1/api-keys.',
   })
 }
 

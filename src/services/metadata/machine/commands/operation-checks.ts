@@ -81,6 +81,6 @@ function leavingOne(
   if (replicas.length <= about.others || isInternalTopic(topic.name)) return undefined
   const detail = `${where} has ${replicas.length} replicas; without broker ${about.broker} there are ${about.others} brokers to hold them.`
   const others = replicas.filter((id) => id !== about.broker).join(',')
-  const hint = sh`Add a broker first, or give each such partition fewer replicas: synod partition move ${topic.name} ${partition} --replicas ${others} --wait`
+  const hint = sh`Add a broker first, or give each such partition fewer replicas: synod partition move ${topic.name} ${partition} --replicas ${others}`
   return { code: 'not-enough-brokers', detail, hint }
 }

@@ -97,8 +97,8 @@ const transferWebhooks = defineCommand({
     if (both.length > WEBHOOK_LIMITS.perOwner)
       return rejectWith({
         code: 'invalid-config',
-        detail: `The key would own more than ${WEBHOOK_LIMITS.perOwner} webhooks.`,
-        hint: 'Choose another key.',
+        detail: `The API key would own more than ${WEBHOOK_LIMITS.perOwner} webhooks.`,
+        hint: 'Choose another API key.',
       })
     for (const webhook of both) if (webhook.owner.group === from) webhooks.put({ ...webhook, owner })
     return changed(false)
@@ -111,7 +111,7 @@ export function webhookMissing(topic: string, name: string): CommandProblem {
   return {
     code: 'not-found',
     detail: `Topic '${topic}' has no webhook '${name}'.`,
-    hint: `List its webhooks with GET /v1/topics/${topic}/webhooks.`,
+    hint: `List its webhooks with GET /v1/webhooks?topic=${topic}.`,
   }
 }
 

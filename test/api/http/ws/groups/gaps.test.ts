@@ -26,7 +26,7 @@ describe('a group whose offsets jump', { concurrency: 4 }, () => {
     await scene.call('PUT', '/groups/g', { selection: { keys: ['a'] }, config: { leaseMs: 5_000 } })
     const client = await scene.join({ credit: 2 })
     assert.deepEqual(pluck(await client.received(2), 'offset'), [2, 6])
-    await scene.until(({ members, lag }) => [pluck(members, 'leased'), lag], [[2], 2])
+    await scene.until(({ members, lag }) => [pluck(members, 'running'), lag], [[2], 2])
     await client.ack({ positions: [{ partition: 0, nextOffset: 3 }] })
     assert.deepEqual((await scene.call('PUT', '/groups/g', {}))['positions'], [
       { partition: 0, nextOffset: 6 },

@@ -36,8 +36,8 @@ interface Status {
   readonly lost: number
   readonly open: number
   readonly fetches: number
-  readonly members: readonly { readonly partitions: readonly number[]; readonly leased: number }[]
-  readonly partitions: readonly { readonly nextOffset: number; readonly leased: number }[]
+  readonly members: readonly { readonly partitions: readonly number[]; readonly running: number }[]
+  readonly partitions: readonly { readonly nextOffset: number; readonly running: number }[]
 }
 
 let sceneCount = 0

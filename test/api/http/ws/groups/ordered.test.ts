@@ -41,7 +41,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     const client = await scene.join({ credit: 5 })
     await client.received(5)
     await client.ack(at(2))
-    await scene.until(({ members }) => pluck(members, 'leased'), [3])
+    await scene.until(({ members }) => pluck(members, 'running'), [3])
   })
 
   test('partitions with a backlog take turns after each small grant @long', async (t) => {

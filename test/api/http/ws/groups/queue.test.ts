@@ -165,7 +165,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     const scene = await open(t, { records: 1, config: { leaseMs: 5_000 } })
     const client = await scene.join({ autoPong: false })
     const { delivery } = (await client.received(1))[0]!
-    await scene.until(({ partitions }) => partitions[0]!.leased, 0)
+    await scene.until(({ partitions }) => partitions[0]!.running, 0)
     assert.deepEqual((await client.ack({ delivery, extend: true })).lost, [])
     assert.deepEqual((await client.ack({ delivery, done: ['0@0'] })).lost, [])
     assert.equal(client.records.length, 1)

@@ -40,7 +40,7 @@ final class BreakCases {
         same(seen.get(index).json().getAsInt(), index);
       }
     }
-    same(new TopicsApi(client.api()).getOffsets(TOPIC, 0, null, "linearizable", null).getLatest(), (long) COUNT);
+    same(new TopicsApi(client.api()).getOffsets(TOPIC, 0, null, "linearizable", null).getHighWatermark(), (long) COUNT);
   }
 
   private static List<SynodRecord> readAll(Subscription records) {

@@ -7,7 +7,7 @@ import okhttp3.OkHttpClient;
 import okhttp3.Request;
 import okhttp3.Response;
 
-/** Adds the key or token to the requests and handshakes of a client, and replaces a token that has expired. */
+/** Adds the API key or token to the requests and handshakes of a client, and replaces a token that has expired. */
 final class Credentials implements Interceptor {
   private static final String BEARER = "Bearer ";
   private static final long PROBLEM_BYTES_MAX = 1 << 20;

@@ -343,7 +343,7 @@ public final class SynodClient implements AutoCloseable {
   /**
    * Creates a short-lived token from the client's API key, for a browser or an end user. Each argument may be null.
    *
-   * @param grants a subset of the key's grants, such as {@code read:orders}; by default all of them
+   * @param grants a subset of the API key's grants, such as {@code read:orders}; by default all of them
    * @param subject names the token's user in the audit log
    * @param lifetime by default one hour
    */
