@@ -45,6 +45,17 @@ export async function findTopic(
   throw topicNotFound(caller, name)
 }
 
+/** Like `findTopic`, for a topic that is not in the path. It checks the right first, so that an error reveals no name. */
+export function findPermittedTopic(
+  caller: Caller,
+  rule: 'see-topic' | 'manage',
+  name: string,
+  options?: { readonly linearizable: boolean },
+): Promise<Topic> {
+  caller.authorize({ rule, topic: name })
+  return findTopic(caller, name, options)
+}
+
 /** Looks up a topic, and charges the caller per partition. For requests that go on to query every partition. */
 export async function findWholeTopic(caller: Caller, name: string, linearizable: boolean): Promise<Topic> {
   const topic = await findTopic(caller, name, { linearizable })

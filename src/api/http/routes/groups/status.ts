@@ -11,7 +11,7 @@ import {
 import { recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef } from '../../../service/groups/lookup.ts'
 import { readGroupStatus, visibleGroups } from '../../../service/groups/reports.ts'
-import { findTopic } from '../../../service/topics.ts'
+import { findPermittedTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
   GROUP_CODES,
@@ -253,8 +253,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 async function list(context: RequestContext, query: z.infer<typeof groupListQuery>) {
-  if (query.topic !== undefined) context.authorize({ rule: 'see-topic', topic: query.topic })
-  const topic = query.topic === undefined ? undefined : await findTopic(context, query.topic)
+  const topic = query.topic === undefined ? undefined : await findPermittedTopic(context, 'see-topic', query.topic)
   const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort])
   const position = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!

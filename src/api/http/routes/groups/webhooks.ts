@@ -20,7 +20,7 @@ import {
   webhookStatus,
 } from '../../../service/groups/webhooks.ts'
 import { HEADER_NAME } from '../../../service/produce/record-limits.ts'
-import { findTopic } from '../../../service/topics.ts'
+import { findPermittedTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { CREATE_CODES, GROUP_CODES, groupNameSchema } from '../../api/group-schemas.ts'
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
@@ -234,10 +234,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic } = c.req.valid('query')
       if (topic === undefined) await c.env.direct.topics.catchUp()
-      else {
-        c.env.authorize({ rule: 'manage', topic })
-        await findTopic(c.env, topic, { linearizable: true })
-      }
+      else await findPermittedTopic(c.env, 'manage', topic, { linearizable: true })
       return c.json(await list(c.env, c.req.valid('query')), 200)
     },
   }),
