@@ -253,7 +253,8 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 async function list(context: RequestContext, query: z.infer<typeof groupListQuery>) {
-  const topic = query.topic === undefined ? undefined : await findPermittedTopic(context, 'see-topic', query.topic)
+  const topic =
+    query.topic === undefined ? undefined : await findPermittedTopic(context, 'see-topic', query.topic)
   const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort])
   const position = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!
