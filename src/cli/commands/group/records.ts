@@ -158,7 +158,7 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
   const result = await dataOf(
     run.cluster.api.POST(`${GROUP_ROUTE}/records`, { params: { path: groupPath(run) }, body }),
   )
-  const states = RECORD_ACTIONS[action].map((each) => each).join(' or ')
+  const states = RECORD_ACTIONS[action].join(' or ')
   if (result.changed === 0 && !all) {
     const why =
       error === undefined

@@ -24,7 +24,7 @@ interface Sweeps {
   startedAtMs: number
 }
 
-/** Finds delayed and parked records that have left the log. No lease reads a parked one, and a waiting one may block its key for hours. */
+/** Finds delayed and parked records that have left the log. No lease reads a parked one, and a delayed one may block its key for hours. */
 export class Removals {
   readonly #leadership: ShardLeadership
   readonly #tasks: GroupTasks

@@ -22,7 +22,6 @@ import {
   recordIdSchema,
 } from '../../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../../api/paging.ts'
-import {} from '../../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import {
   brokerIdSchema,

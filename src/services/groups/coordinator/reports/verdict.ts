@@ -268,7 +268,7 @@ function isUnattended({ lag, backlogMs, members, fetches, kafka }: Facts): boole
   return lag > 0 && backlogMs !== undefined && members + fetches === 0 && !kafka?.hasUnseenWorkers
 }
 
-/** Whether records have waited long for a worker or their key. Running and notDue ones do not count: more workers would not help. */
+/** Whether records have waited long for a worker or their key. Those that are running or not due do not count: more workers would not help. */
 function isBehind({ backlogMs = 0, heldByKey, lagMs }: Facts): boolean {
   return backlogMs >= FRESH_MS || (heldByKey > 0 && lagMs >= FRESH_MS)
 }
