@@ -43,6 +43,10 @@ class GroupsTest(IsolatedAsyncioTestCase):
         with suppress(ConnectionClosed):
             async for message in socket:
                 self.received.append(json.loads(message[4:]))
+                # On a slow machine, a job waits for this reply before it starts.
+                if "extend" in self.received[-1] and self.mode == "queue":
+                    acked = {"type": "acked", "id": self.received[-1]["id"], "lost": [], "leaseMs": 30_000}
+                    await socket.send(frame(acked))
                 if self.received[-1]["type"] == "unsubscribe" and self.confirms_end:
                     await socket.send(frame({"type": "end"}))
 

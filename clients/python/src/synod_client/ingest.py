@@ -49,7 +49,9 @@ class Ingest:
         self._duplicates = 0
 
     async def run(self, records: Source) -> IngestResult:
-        topic = await self._brokers.request("GET", f"{self._path}?consistency=linearizable", timeout=self._timeout)
+        topic = await self._brokers.request(
+            "GET", f"{self._path}?consistency=linearizable", timeout=self._timeout
+        )
         partition_count = len(topic.json()["partitions"])
         hash_key = _hash_of(topic.json()["config"]["partitioner"])
         batch_bytes = min(_BATCH_BYTES, _BUFFER_BYTES // partition_count)

@@ -115,7 +115,12 @@ class Values:
         """Yields the latest record of each key as of the start. A page may be empty. Its cursor is where later changes begin."""
         token = None
         while True:
-            query = {"keyPrefix": key_prefix, "pageToken": token, "limit": 1_000, **_consistency(linearizable)}
+            query = {
+                "keyPrefix": key_prefix,
+                "pageToken": token,
+                "limit": 1_000,
+                **_consistency(linearizable),
+            }
             said = (await self._brokers.request("GET", self._path, query=query, timeout=self._timeout)).json()
             token = said.get("nextPageToken")
             yield Page.of_json({**said, "upToDate": token is None})

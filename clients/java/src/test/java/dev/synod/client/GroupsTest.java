@@ -26,7 +26,7 @@ import org.junit.rules.Timeout;
 public class GroupsTest {
   private static final Intake SINGLY = Intake.singly(Group.of("g"));
 
-  /** A delivery with this lease is extended at once. */
+  /** A delivery with this lease is due for an extension before it is too old to start a job. */
   private static final long SHORT_LEASE_MS = 600;
 
   @Rule public final Timeout timeout = Timeout.seconds(30);
@@ -43,6 +43,7 @@ public class GroupsTest {
     Iterator<GroupRecord> records = loop(member()).iterator();
     GroupRecord first = records.next();
     assertEquals("T", first.topicId());
+    group.runClock();
     group.send("{type:goaway}");
     JsonObject rejoined = group.accept();
     assertEquals(List.of("_m", "G"), List.of(rejoined.get("member").getAsString(), rejoined.get("id").getAsString()));
@@ -71,13 +72,14 @@ public class GroupsTest {
   @Test
   public void keepsARecordWhileNoBrokerAnswersAndSendsItsFailureAfterwards() throws Exception {
     GroupRecord first = loop(member()).iterator().next();
+    group.runClock();
     group.send("{type:revoked,reason:unconfirmed,partitions:[{partition:0,fence:1}]}");
     group.server.takeRequest();
     group.server.takeRequest();
     // One large step would look like a pause of this process.
     for (int step = 0; step < 12; step++) {
       synchronized (group.consumer) {
-        group.skippedMs.addAndGet(500);
+        group.skip(500);
         Thread.currentThread().interrupt();
         assertThrows(InterruptedException.class, () -> group.consumer.next(null));
       }
@@ -108,7 +110,7 @@ public class GroupsTest {
     group.answersPings = false;
     // The lock keeps the consumer's own thread from noticing the freeze first.
     synchronized (consumer) {
-      group.skippedMs.addAndGet(ScriptedGroup.LEASE_MS / 2);
+      group.skip(ScriptedGroup.LEASE_MS / 2);
       consumer.complete(first);
       consumer.finish(first);
       Thread.currentThread().interrupt();
@@ -150,7 +152,7 @@ public class GroupsTest {
         };
     Worker worker = new Worker(queue(Group.of("g"), SINGLY, SHORT_LEASE_MS), handler);
     started.acquire();
-    group.send("{type:acked,id:%s,lost:['0@0'],leaseMs:60000}", group.expect("{extend:true}").get("id"));
+    group.send("{type:acked,id:%s,lost:['0@0'],leaseMs:60000}", nextExtension().get("id"));
     group.expectAfterExtensions("{done:['0@1']}");
     group.warning("Lost the lease of record 0@0");
     worker.close();
@@ -167,7 +169,7 @@ public class GroupsTest {
         };
     Worker worker = new Worker(queue(Group.of("g"), new Intake(2, 0, false), SHORT_LEASE_MS), handler);
     started.acquire();
-    group.send("{type:acked,id:%s,lost:['0@0'],leaseMs:60000}", group.expect("{extend:true}").get("id"));
+    group.send("{type:acked,id:%s,lost:['0@0'],leaseMs:60000}", nextExtension().get("id"));
     group.expectAfterExtensions("{done:['0@1']}");
     worker.close();
   }
@@ -186,9 +188,9 @@ public class GroupsTest {
         ForkJoinPool.commonPool().execute(blocker::acquireUninterruptibly);
       }
       CompletableFuture<String> lost = first.whenLost();
-      group.send("{type:acked,id:%s,lost:['0@0']}", group.expect("{extend:true}").get("id"));
+      group.send("{type:acked,id:%s,lost:['0@0']}", nextExtension().get("id"));
       lost.get();
-      group.expect("{extend:true}");
+      nextExtension();
     } finally {
       blocker.release(100_000);
     }
@@ -209,7 +211,7 @@ public class GroupsTest {
     Worker worker = new Worker(member(), handler);
     started.acquire();
     group.setTimeLimit(10_000);
-    group.skippedMs.addAndGet(10_000);
+    group.skip(10_000);
     assertTrue(group.expect("{type:ack}").toString().contains("timeoutMs: 10000"));
     group.send("{type:revoked,reason:failed,partitions:[{partition:0,fence:1}]}");
     group.assign(2, "s", 0);
@@ -226,7 +228,7 @@ public class GroupsTest {
   public void givesBackARecordWhoseTimeLimitRunsWhileItsHandlerIsBusy() throws Exception {
     GroupRecord first = loop(queue()).iterator().next();
     group.setTimeLimit(100_000);
-    group.skippedMs.addAndGet(10_000);
+    group.skip(10_000);
     group.expect("{released:['0@1'],delayMs:0}");
     assertFalse(first.isLost());
   }
@@ -321,6 +323,11 @@ public class GroupsTest {
     group = new ScriptedGroup(options.withMode(Group.Mode.QUEUE), intake);
     group.records(2, "source:s,delivery:D,leaseMs:" + deliveryLeaseMs);
     return group.consumer;
+  }
+
+  private JsonObject nextExtension() throws InterruptedException {
+    group.skip(SHORT_LEASE_MS / 2);
+    return group.expect("{extend:true}");
   }
 
   private void reply(String problem) {

@@ -20,7 +20,7 @@ import okhttp3.mockwebserver.MockResponse;
 import okhttp3.mockwebserver.MockWebServer;
 import okio.ByteString;
 
-/** A consumer whose broker is played by the test. Its clock can jump ahead. */
+/** A consumer whose broker is played by the test. Only the test moves its clock, so a slow machine changes nothing. */
 final class ScriptedGroup implements AutoCloseable {
   static final long LEASE_MS = 60_000;
 
@@ -29,7 +29,8 @@ final class ScriptedGroup implements AutoCloseable {
   final MockWebServer server = new MockWebServer();
   final SynodClient client;
   final GroupConsumer consumer;
-  final AtomicLong skippedMs = new AtomicLong();
+  private final AtomicLong skippedMs = new AtomicLong();
+  private volatile LongSupplier runMs = () -> 0;
 
   /** What the logger has got. */
   private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
@@ -45,9 +46,19 @@ final class ScriptedGroup implements AutoCloseable {
     LOG.setFilter(entry -> !warnings.add(entry.getMessage()));
     List<String> urls = List.of(server.url("/").toString());
     client = new SynodClient(urls);
-    LongSupplier clockMs = () -> System.nanoTime() / 1_000_000 + skippedMs.get();
+    LongSupplier clockMs = () -> runMs.getAsLong() + skippedMs.get();
     consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls)), new OkHttpClient(), "t", Selection.ALL, group, intake, clockMs);
     accept();
+  }
+
+  void skip(long ms) {
+    skippedMs.addAndGet(ms);
+  }
+
+  /** Lets the clock follow real time from now on. A reconnect needs that, because its delay is random. */
+  void runClock() {
+    long startNanos = System.nanoTime();
+    runMs = () -> (System.nanoTime() - startNanos) / 1_000_000;
   }
 
   /** Accepts the next subscription, and returns its {@code group}. */
@@ -66,8 +77,9 @@ final class ScriptedGroup implements AutoCloseable {
     send("{type:assigned,partitions:[{partition:0,fence:%s,source:%s,nextOffset:%s,attempt:1}]}", fence, source, nextOffset);
   }
 
-  void setTimeLimit(long timeoutMs) {
+  void setTimeLimit(long timeoutMs) throws InterruptedException {
     send("{type:heartbeat,subs:[{timeoutMs:%s}]}", timeoutMs);
+    awaitRead();
   }
 
   /** Sends the first records of partition 0. */
