@@ -3262,7 +3262,7 @@ components:
         config:
           $ref: "#/components/schemas/TopicConfigChange"
       additionalProperties: false
-    ScheduleReceipt:
+    ProduceReceipt:
       type: object
       properties:
         topic:
@@ -3270,6 +3270,26 @@ components:
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Omitted for a duplicate whose offset the broker no longer remembers.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The timestamp that readers see.
+          example: 2026-01-31T12:00:00.000Z
+        duplicate:
+          type: boolean
+          description: An earlier attempt was already stored.
         schedule:
           type: string
           pattern: ^\w[\w.:@-]{0,199}$
@@ -3280,14 +3300,10 @@ components:
           format: date-time
           description: When the record is due.
           example: 2026-01-31T12:00:00.000Z
-        duplicate:
-          type: boolean
-          description: An earlier attempt was already stored.
       required:
         - topic
-        - schedule
-        - at
         - duplicate
+      description: A stored record has `partition`, `offset` and `timestamp`. A record for later has `schedule` and `at` instead.
     BatchReceipt:
       type: object
       properties:
@@ -3312,9 +3328,9 @@ components:
     LinesReceipt:
       type: object
       properties:
-        stored:
+        accepted:
           type: integer
-          description: The number of records.
+          description: The number of records that are stored.
         splitLines:
           type: integer
           description: The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
@@ -3322,7 +3338,7 @@ components:
           type: boolean
           description: An earlier attempt had stored all these records.
       required:
-        - stored
+        - accepted
         - splitLines
         - duplicate
     Transaction:
@@ -3527,6 +3543,32 @@ components:
       required:
         - topic
         - group
+    ScheduleReceipt:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        schedule:
+          type: string
+          pattern: ^\w[\w.:@-]{0,199}$
+          description: The name of a schedule.
+          example: weekly
+        at:
+          type: string
+          format: date-time
+          description: When the record is due.
+          example: 2026-01-31T12:00:00.000Z
+        duplicate:
+          type: boolean
+          description: An earlier attempt was already stored.
+      required:
+        - topic
+        - schedule
+        - at
+        - duplicate
     ScheduleInput:
       type: object
       properties:
@@ -5775,7 +5817,7 @@ components:
               type: string
               description: The broker that continues.
               example: "1"
-            copy:
+            copyState:
               type: string
               enum:
                 - kept
@@ -5797,7 +5839,7 @@ components:
           required:
             - voters
             - broker
-            - copy
+            - copyState
             - undecidedCount
           description: Omitted if the metadata has a majority.
         partitions:
@@ -5826,7 +5868,7 @@ components:
                 type: string
                 description: The broker that continues.
                 example: "1"
-              copy:
+              copyState:
                 type: string
                 enum:
                   - kept
@@ -5850,7 +5892,7 @@ components:
               - partition
               - voters
               - broker
-              - copy
+              - copyState
               - undecidedCount
           description: The partitions without a majority.
         healthyCount:
@@ -7156,10 +7198,9 @@ components:
     record-timestamp-header:
       schema:
         type: string
-        format: date-time
-        description: The producer’s timestamp. Readers see it, but the broker does not use it.
+        description: The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.
       required: false
-      description: The producer’s timestamp. Readers see it, but the broker does not use it.
+      description: The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.
       name: record-timestamp
       in: header
     order-query:
@@ -7731,14 +7772,13 @@ paths:
         - $ref: "#/components/parameters/record-headers-base64-header"
         - $ref: "#/components/parameters/record-timestamp-header"
       requestBody:
-        description: The value.
+        description: The value. With another Content-Type, it may be text or any bytes. A generated client sends those in a batch.
         required: true
         content:
-          application/octet-stream:
-            example: hello
-            schema:
-              type: string
-              format: binary
+          application/json:
+            example:
+              amount: 12
+            schema: {}
       responses:
         "200":
           description: An earlier attempt was already stored.
@@ -7752,7 +7792,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Receipt"
+                $ref: "#/components/schemas/ProduceReceipt"
         "201":
           description: Stored.
           headers:
@@ -7763,7 +7803,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Receipt"
+                $ref: "#/components/schemas/ProduceReceipt"
         "202":
           description: Scheduled.
           headers:
@@ -7772,7 +7812,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/ScheduleReceipt"
+                $ref: "#/components/schemas/ProduceReceipt"
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -7988,15 +8028,16 @@ paths:
         - $ref: "#/components/parameters/producer-seq-header"
         - $ref: "#/components/parameters/expected-offset-header"
       requestBody:
-        description: One RecordInput per line.
+        description: One RecordInput per line. The type `application/x-ndjson` is accepted too.
         required: true
         content:
-          application/x-ndjson:
+          application/octet-stream:
+            example: |
+              {"key":"ada","value":{"amount":12}}
+              {"text":"hello"}
             schema:
               type: string
-              example: |
-                {"key":"ada","value":{"amount":12}}
-                {"text":"hello"}
+              format: binary
       responses:
         "200":
           description: One receipt per line, then a final line.
@@ -8004,6 +8045,7 @@ paths:
             application/x-ndjson:
               schema:
                 type: string
+                format: binary
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -8017,7 +8059,7 @@ paths:
       tags:
         - records
       summary: Append plain lines, as log shippers send them
-      description: "Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys."
+      description: "Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -8072,15 +8114,17 @@ paths:
           name: idempotency-key
           in: header
       requestBody:
-        description: One value per line.
+        description: The values. With `application/x-ndjson` or `text/plain`, send one per line.
         required: true
         content:
-          application/x-ndjson:
+          application/json:
+            example:
+              - host: web-1
+                message: started
+              - host: web-2
             schema:
-              type: string
-              example: |
-                {"host":"web-1","message":"started"}
-                {"host":"web-2"}
+              type: array
+              items: {}
       responses:
         "200":
           description: An earlier attempt was already stored, or the body has no lines.
@@ -8164,10 +8208,16 @@ paths:
               $ref: "#/components/schemas/Transaction"
       responses:
         "200":
-          description: Committed.
+          description: An earlier attempt was already committed.
           headers:
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BatchReceipt"
+        "201":
+          description: Committed.
           content:
             application/json:
               schema:
@@ -8881,14 +8931,13 @@ paths:
         - $ref: "#/components/parameters/record-headers-base64-header"
         - $ref: "#/components/parameters/record-timestamp-header"
       requestBody:
-        description: The value.
+        description: The value. With another Content-Type, it may be text or any bytes. A generated client sends those in a batch.
         required: true
         content:
-          application/octet-stream:
-            example: hello
-            schema:
-              type: string
-              format: binary
+          application/json:
+            example:
+              amount: 12
+            schema: {}
       responses:
         "200":
           description: An earlier attempt was already stored.
@@ -9067,6 +9116,7 @@ paths:
             application/x-ndjson:
               schema:
                 type: string
+                format: binary
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -9114,6 +9164,7 @@ paths:
             description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           required: false
           description: Last-Event-ID for EventSource polyfills. The header takes precedence.
+          x-go-name: LastEventIdQuery
           name: lastEventId
           in: query
         - $ref: "#/components/parameters/read-after-header"

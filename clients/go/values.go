@@ -103,7 +103,10 @@ func (v Values) Put(ctx context.Context, key string, value NewRecord, options Wr
 	if value.err != nil {
 		return ValueReceipt{}, value.err
 	}
-	params := &generated.PutValueParams{RecordHeadersBase64: headerList(value.head.Headers), RecordTimestamp: value.head.Timestamp}
+	params := &generated.PutValueParams{RecordHeadersBase64: headerList(value.head.Headers)}
+	if timestamp := value.head.Timestamp; timestamp != nil {
+		params.RecordTimestamp = given(timestamp.Format(time.RFC3339Nano))
+	}
 	response, err := v.api.PutValueWithBody(
 		ctx, v.topic, segmentOf(key), params, contentTypes[value.form], bytes.NewReader(value.value), markKey(key), options.apply)
 	var receipt Receipt

@@ -43,16 +43,7 @@ def write_adapted_document(file):
     document = yaml.load(HERE / "../../openapi/openapi.yaml")
     # The generated functions would demand credentials even where they are optional.
     del document["security"]
-    parameters = list(document["components"]["parameters"].values())
     for operations in document["paths"].values():
         for operation in operations.values():
             operation.pop("security", None)
-            parameters += operation.get("parameters", [])
-            # The generator would declare this body as a str, and then use it as a file.
-            if lines := operation.get("requestBody", {}).get("content", {}).get("application/x-ndjson"):
-                lines["schema"] = {"type": "string", "format": "binary"}
-    for parameter in parameters:
-        # The generator skips an operation with such a header.
-        if parameter.get("in") == "header" and parameter["schema"].get("format") == "date-time":
-            parameter["schema"] = {"type": "string"}
     yaml.dump(document, file)

@@ -31,8 +31,7 @@ export function exampleCall(operation: Operation, baseUrl: string): Call {
     path,
     params: required('path'),
     query: { ...required('query'), ...QUERIES[operationId] },
-    // A record's body may have any content type. The example record is text, so it is sent as text/plain.
-    headers: { 'Content-Type': type === 'application/octet-stream' ? 'text/plain' : type },
+    headers: { 'Content-Type': type },
     body: typeof example === 'string' ? example : JSON.stringify(example),
     isStream: STREAMS.includes(responseTypeOf(operation) ?? ''),
   }

@@ -776,42 +776,42 @@ func (e RecordActionState) Valid() bool {
 	}
 }
 
-// Defines values for RecoveryMetadataCopy.
+// Defines values for RecoveryMetadataCopyState.
 const (
-	RecoveryMetadataCopyDamaged RecoveryMetadataCopy = "damaged"
-	RecoveryMetadataCopyKept    RecoveryMetadataCopy = "kept"
-	RecoveryMetadataCopyNone    RecoveryMetadataCopy = "none"
+	RecoveryMetadataCopyStateDamaged RecoveryMetadataCopyState = "damaged"
+	RecoveryMetadataCopyStateKept    RecoveryMetadataCopyState = "kept"
+	RecoveryMetadataCopyStateNone    RecoveryMetadataCopyState = "none"
 )
 
-// Valid indicates whether the value is a known member of the RecoveryMetadataCopy enum.
-func (e RecoveryMetadataCopy) Valid() bool {
+// Valid indicates whether the value is a known member of the RecoveryMetadataCopyState enum.
+func (e RecoveryMetadataCopyState) Valid() bool {
 	switch e {
-	case RecoveryMetadataCopyDamaged:
+	case RecoveryMetadataCopyStateDamaged:
 		return true
-	case RecoveryMetadataCopyKept:
+	case RecoveryMetadataCopyStateKept:
 		return true
-	case RecoveryMetadataCopyNone:
+	case RecoveryMetadataCopyStateNone:
 		return true
 	default:
 		return false
 	}
 }
 
-// Defines values for RecoveryPartitionsCopy.
+// Defines values for RecoveryPartitionsCopyState.
 const (
-	RecoveryPartitionsCopyDamaged RecoveryPartitionsCopy = "damaged"
-	RecoveryPartitionsCopyKept    RecoveryPartitionsCopy = "kept"
-	RecoveryPartitionsCopyNone    RecoveryPartitionsCopy = "none"
+	RecoveryPartitionsCopyStateDamaged RecoveryPartitionsCopyState = "damaged"
+	RecoveryPartitionsCopyStateKept    RecoveryPartitionsCopyState = "kept"
+	RecoveryPartitionsCopyStateNone    RecoveryPartitionsCopyState = "none"
 )
 
-// Valid indicates whether the value is a known member of the RecoveryPartitionsCopy enum.
-func (e RecoveryPartitionsCopy) Valid() bool {
+// Valid indicates whether the value is a known member of the RecoveryPartitionsCopyState enum.
+func (e RecoveryPartitionsCopyState) Valid() bool {
 	switch e {
-	case RecoveryPartitionsCopyDamaged:
+	case RecoveryPartitionsCopyStateDamaged:
 		return true
-	case RecoveryPartitionsCopyKept:
+	case RecoveryPartitionsCopyStateKept:
 		return true
-	case RecoveryPartitionsCopyNone:
+	case RecoveryPartitionsCopyStateNone:
 		return true
 	default:
 		return false
@@ -3208,14 +3208,14 @@ type LimitsChange struct {
 
 // LinesReceipt defines model for LinesReceipt.
 type LinesReceipt struct {
+	// Accepted The number of records that are stored.
+	Accepted int `json:"accepted"`
+
 	// Duplicate An earlier attempt had stored all these records.
 	Duplicate bool `json:"duplicate"`
 
 	// SplitLines The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
 	SplitLines int `json:"splitLines"`
-
-	// Stored The number of records.
-	Stored int `json:"stored"`
 }
 
 // Offsets defines model for Offsets.
@@ -3478,6 +3478,30 @@ type Problem struct {
 // ProblemSideEffects Whether something may have been stored or changed.
 type ProblemSideEffects string
 
+// ProduceReceipt A stored record has `partition`, `offset` and `timestamp`. A record for later has `schedule` and `at` instead.
+type ProduceReceipt struct {
+	// At When the record is due.
+	At *time.Time `json:"at,omitempty"`
+
+	// Duplicate An earlier attempt was already stored.
+	Duplicate bool `json:"duplicate"`
+
+	// Offset Omitted for a duplicate whose offset the broker no longer remembers.
+	Offset *int64 `json:"offset,omitempty"`
+
+	// Partition The partition number, starting at 0.
+	Partition *int64 `json:"partition,omitempty"`
+
+	// Schedule The name of a schedule.
+	Schedule *string `json:"schedule,omitempty"`
+
+	// Timestamp The timestamp that readers see.
+	Timestamp *time.Time `json:"timestamp,omitempty"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
 // RebalancePlan defines model for RebalancePlan.
 type RebalancePlan struct {
 	Moves []struct {
@@ -3592,8 +3616,8 @@ type Recovery struct {
 		// Broker The broker that continues.
 		Broker string `json:"broker"`
 
-		// Copy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
-		Copy RecoveryMetadataCopy `json:"copy"`
+		// CopyState `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+		CopyState RecoveryMetadataCopyState `json:"copyState"`
 
 		// NextOffset Records below this offset are kept. Later ones may be lost.
 		NextOffset *int64 `json:"nextOffset,omitempty"`
@@ -3613,8 +3637,8 @@ type Recovery struct {
 		// Broker The broker that continues.
 		Broker string `json:"broker"`
 
-		// Copy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
-		Copy RecoveryPartitionsCopy `json:"copy"`
+		// CopyState `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+		CopyState RecoveryPartitionsCopyState `json:"copyState"`
 
 		// NextOffset Records below this offset are kept. Later ones may be lost.
 		NextOffset *int64 `json:"nextOffset,omitempty"`
@@ -3633,11 +3657,11 @@ type Recovery struct {
 	} `json:"partitions"`
 }
 
-// RecoveryMetadataCopy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
-type RecoveryMetadataCopy string
+// RecoveryMetadataCopyState `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+type RecoveryMetadataCopyState string
 
-// RecoveryPartitionsCopy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
-type RecoveryPartitionsCopy string
+// RecoveryPartitionsCopyState `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+type RecoveryPartitionsCopyState string
 
 // RecoveryRequest defines model for RecoveryRequest.
 type RecoveryRequest struct {
@@ -4816,8 +4840,8 @@ type ReasonQuery = string
 // RecordHeadersBase64Header Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
 type RecordHeadersBase64Header = string
 
-// RecordTimestampHeader The producer’s timestamp. Readers see it, but the broker does not use it.
-type RecordTimestampHeader = time.Time
+// RecordTimestampHeader The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.
+type RecordTimestampHeader = string
 
 // RedirectQuery `true` returns 307 if one other broker leads all partitions of the request.
 type RedirectQuery string
@@ -5215,6 +5239,9 @@ type IngestRecordsParamsRedirect string
 // IngestRecordsParamsReceipts defines parameters for IngestRecords.
 type IngestRecordsParamsReceipts string
 
+// ProduceLinesJSONBody defines parameters for ProduceLines.
+type ProduceLinesJSONBody = []interface{}
+
 // ProduceLinesParams defines parameters for ProduceLines.
 type ProduceLinesParams struct {
 	// Key A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.
@@ -5374,6 +5401,9 @@ type ReadTopicParamsRedirect string
 // ReadTopicParamsOrder defines parameters for ReadTopic.
 type ReadTopicParamsOrder string
 
+// ProduceRecordJSONBody defines parameters for ProduceRecord.
+type ProduceRecordJSONBody = interface{}
+
 // ProduceRecordParams defines parameters for ProduceRecord.
 type ProduceRecordParams struct {
 	// Key Records with the same key stay in one partition, in order, until partitions are added.
@@ -5418,7 +5448,7 @@ type ProduceRecordParams struct {
 	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
 	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
 
-	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	// RecordTimestamp The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.
 	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
 }
 
@@ -5584,6 +5614,9 @@ type GetValueParamsKeyEncoding string
 // GetValueParamsConsistency defines parameters for GetValue.
 type GetValueParamsConsistency string
 
+// PutValueJSONBody defines parameters for PutValue.
+type PutValueJSONBody = interface{}
+
 // PutValueParams defines parameters for PutValue.
 type PutValueParams struct {
 	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
@@ -5622,7 +5655,7 @@ type PutValueParams struct {
 	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
 	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
 
-	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	// RecordTimestamp The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.
 	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
 }
 
@@ -5719,6 +5752,9 @@ type SeekGroupJSONRequestBody = GroupSeek
 // SettleDeliveryJSONRequestBody defines body for SettleDelivery for application/json ContentType.
 type SettleDeliveryJSONRequestBody = Settlement
 
+// ProduceLinesJSONRequestBody defines body for ProduceLines for application/json ContentType.
+type ProduceLinesJSONRequestBody = ProduceLinesJSONBody
+
 // MoveLeaderJSONRequestBody defines body for MoveLeader for application/json ContentType.
 type MoveLeaderJSONRequestBody = LeaderMove
 
@@ -5728,11 +5764,17 @@ type MoveReplicasJSONRequestBody = Replicas
 // TrimPartitionJSONRequestBody defines body for TrimPartition for application/json ContentType.
 type TrimPartitionJSONRequestBody = Trim
 
+// ProduceRecordJSONRequestBody defines body for ProduceRecord for application/json ContentType.
+type ProduceRecordJSONRequestBody = ProduceRecordJSONBody
+
 // UpdateScheduleJSONRequestBody defines body for UpdateSchedule for application/json ContentType.
 type UpdateScheduleJSONRequestBody = ScheduleChange
 
 // PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
 type PutScheduleJSONRequestBody = ScheduleInput
+
+// PutValueJSONRequestBody defines body for PutValue for application/json ContentType.
+type PutValueJSONRequestBody = PutValueJSONBody
 
 // PutWebhookJSONRequestBody defines body for PutWebhook for application/json ContentType.
 type PutWebhookJSONRequestBody = WebhookSpec
@@ -6585,12 +6627,21 @@ type ClientInterface interface {
 
 	// ProduceLinesWithBody Append plain lines, as log shippers send them
 	//
-	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 	ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ProduceLines Append plain lines, as log shippers send them
+	//
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+	ProduceLines(ctx context.Context, topic TopicPath, params *ProduceLinesParams, body ProduceLinesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
@@ -6689,6 +6740,15 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ProduceRecord Append one record: the body is the value
+	//
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
+	ProduceRecord(ctx context.Context, topic TopicPath, params *ProduceRecordParams, body ProduceRecordJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSchedules List the schedules of a topic by due time
 	//
@@ -6790,6 +6850,15 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutValue Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+	PutValue(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, body PutValueJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteWebhook Delete a webhook and its consumer group
 	//
@@ -8140,13 +8209,32 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic TopicPath, par
 
 // ProduceLinesWithBody Append plain lines, as log shippers send them
 //
-// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 func (c *Client) ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceLinesRequestWithBody(c.Server, topic, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ProduceLines Append plain lines, as log shippers send them
+//
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+func (c *Client) ProduceLines(ctx context.Context, topic TopicPath, params *ProduceLinesParams, body ProduceLinesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewProduceLinesRequest(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8365,6 +8453,25 @@ func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTop
 // Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceRecordRequestWithBody(c.Server, topic, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ProduceRecord Append one record: the body is the value
+//
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
+func (c *Client) ProduceRecord(ctx context.Context, topic TopicPath, params *ProduceRecordParams, body ProduceRecordJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewProduceRecordRequest(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8596,6 +8703,25 @@ func (c *Client) GetValue(ctx context.Context, topic TopicPath, key KeyPath, par
 // Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutValueRequestWithBody(c.Server, topic, key, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutValue Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+func (c *Client) PutValue(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, body PutValueJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutValueRequest(c.Server, topic, key, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -12041,6 +12167,17 @@ func NewIngestRecordsRequestWithBody(server string, topic TopicPath, params *Ing
 	return req, nil
 }
 
+// NewProduceLinesRequest calls the generic ProduceLines builder with application/json body
+func NewProduceLinesRequest(server string, topic TopicPath, params *ProduceLinesParams, body ProduceLinesJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewProduceLinesRequestWithBody(server, topic, params, "application/json", bodyReader)
+}
+
 // NewProduceLinesRequestWithBody constructs an http.Request for the ProduceLines method, with any body, and a specified content type
 func NewProduceLinesRequestWithBody(server string, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -12973,6 +13110,17 @@ func NewReadTopicRequest(server string, topic TopicPath, params *ReadTopicParams
 	return req, nil
 }
 
+// NewProduceRecordRequest calls the generic ProduceRecord builder with application/json body
+func NewProduceRecordRequest(server string, topic TopicPath, params *ProduceRecordParams, body ProduceRecordJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewProduceRecordRequestWithBody(server, topic, params, "application/json", bodyReader)
+}
+
 // NewProduceRecordRequestWithBody constructs an http.Request for the ProduceRecord method, with any body, and a specified content type
 func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -13187,7 +13335,7 @@ func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *Pro
 		if params.RecordTimestamp != nil {
 			var headerParam7 string
 
-			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
@@ -14129,6 +14277,17 @@ func NewGetValueRequest(server string, topic TopicPath, key KeyPath, params *Get
 	return req, nil
 }
 
+// NewPutValueRequest calls the generic PutValue builder with application/json body
+func NewPutValueRequest(server string, topic TopicPath, key KeyPath, params *PutValueParams, body PutValueJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutValueRequestWithBody(server, topic, key, params, "application/json", bodyReader)
+}
+
 // NewPutValueRequestWithBody constructs an http.Request for the PutValue method, with any body, and a specified content type
 func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -14324,7 +14483,7 @@ func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, par
 		if params.RecordTimestamp != nil {
 			var headerParam9 string
 
-			headerParam9, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			headerParam9, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
@@ -15507,12 +15666,21 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
 	//
-	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 	ProduceLinesWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error)
+
+	// ProduceLinesWithResponse Append plain lines, as log shippers send them
+	//
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+	ProduceLinesWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, body ProduceLinesJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error)
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
@@ -15621,6 +15789,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
+
+	// ProduceRecordWithResponse Append one record: the body is the value
+	//
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
+	ProduceRecordWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, body ProduceRecordJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
 
 	// ListSchedulesWithResponse List the schedules of a topic by due time
 	//
@@ -15738,6 +15915,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
+
+	// PutValueWithResponse Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+	PutValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, body PutValueJSONRequestBody, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
 
 	// DeleteWebhookWithResponse Delete a webhook and its consumer group
 	//
@@ -19079,11 +19265,11 @@ type ProduceRecordResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Receipt
+	JSON200 *ProduceReceipt
 	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Receipt
+	JSON201 *ProduceReceipt
 	// JSON202 the response for an HTTP 202 `application/json` response
-	JSON202 *ScheduleReceipt
+	JSON202 *ProduceReceipt
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -19097,17 +19283,17 @@ type ProduceRecordResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ProduceRecordResponse) GetJSON200() *Receipt {
+func (r ProduceRecordResponse) GetJSON200() *ProduceReceipt {
 	return r.JSON200
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r ProduceRecordResponse) GetJSON201() *Receipt {
+func (r ProduceRecordResponse) GetJSON201() *ProduceReceipt {
 	return r.JSON201
 }
 
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
-func (r ProduceRecordResponse) GetJSON202() *ScheduleReceipt {
+func (r ProduceRecordResponse) GetJSON202() *ProduceReceipt {
 	return r.JSON202
 }
 
@@ -20048,6 +20234,8 @@ type RunTransactionResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *BatchReceipt
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *BatchReceipt
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -20057,6 +20245,11 @@ type RunTransactionResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RunTransactionResponse) GetJSON200() *BatchReceipt {
 	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r RunTransactionResponse) GetJSON201() *BatchReceipt {
+	return r.JSON201
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21274,13 +21467,28 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 
 // ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
 //
-// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 func (c *ClientWithResponses) ProduceLinesWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error) {
 	rsp, err := c.ProduceLinesWithBody(ctx, topic, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseProduceLinesResponse(rsp)
+}
+
+// ProduceLinesWithResponse Append plain lines, as log shippers send them
+//
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+func (c *ClientWithResponses) ProduceLinesWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, body ProduceLinesJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error) {
+	rsp, err := c.ProduceLines(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -21461,6 +21669,21 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic T
 // Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error) {
 	rsp, err := c.ProduceRecordWithBody(ctx, topic, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseProduceRecordResponse(rsp)
+}
+
+// ProduceRecordWithResponse Append one record: the body is the value
+//
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
+func (c *ClientWithResponses) ProduceRecordWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, body ProduceRecordJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error) {
+	rsp, err := c.ProduceRecord(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -21656,6 +21879,21 @@ func (c *ClientWithResponses) GetValueWithResponse(ctx context.Context, topic To
 // Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
 func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error) {
 	rsp, err := c.PutValueWithBody(ctx, topic, key, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutValueResponse(rsp)
+}
+
+// PutValueWithResponse Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+func (c *ClientWithResponses) PutValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, body PutValueJSONRequestBody, reqEditors ...RequestEditorFn) (*PutValueResponse, error) {
+	rsp, err := c.PutValue(ctx, topic, key, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -24632,21 +24870,21 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Receipt
+		var dest ProduceReceipt
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Receipt
+		var dest ProduceReceipt
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON201 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
-		var dest ScheduleReceipt
+		var dest ProduceReceipt
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -25530,6 +25768,13 @@ func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, e
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest BatchReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

@@ -5,5 +5,3 @@ generate:
   client: true
 output-options:
   exclude-operation-ids: [openSession, subscribeTopic]
-  overlay:
-    path: tools/overlay.yaml

@@ -1,6 +1,4 @@
-"""The operations that only the generated API has, and whose bodies are not plain JSON."""
-
-from io import BytesIO
+"""The operations that only the generated API has."""
 
 from talk import same
 
@@ -8,21 +6,18 @@ from synod_client import SynodClient
 from synod_client.generated import Client, models
 from synod_client.generated.api.records import produce_lines, produce_record
 from synod_client.generated.api.webhooks import delete_webhook, put_webhook, test_webhook
-from synod_client.generated.types import File
-
-LINES = '{"host":"a"}\n{"host":"é"}\n'
 
 
 async def generated(client: SynodClient, url: str, stub_url: str) -> None:
     await client.create_topic("logs", partitions=1)
-    # Only the blocking functions can send a file.
     with Client(url) as api:
-        lines = produce_lines.sync("logs", client=api, key="/host", body=File(BytesIO(LINES.encode())))
+        lines = produce_lines.sync("logs", client=api, key="/host", body=[{"host": "a"}, {"host": "é"}])
         assert isinstance(lines, models.LinesReceipt), lines
-        same(lines.stored, 2)
-        now = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")))
-        later = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")), delay="1h")
-        same((type(now), type(later)), (models.Receipt, models.ScheduleReceipt))
+        same(lines.accepted, 2)
+        now = produce_record.sync("logs", client=api, body="a")
+        later = produce_record.sync("logs", client=api, body="a", delay="1h")
+        assert isinstance(now, models.ProduceReceipt) and isinstance(later, models.ProduceReceipt)
+        same((now.offset, str(later.schedule)[:5]), (2, "auto-"))
 
         webhook = put_webhook.sync(
             "logs", "shop", client=api, body=models.WebhookSpec(url=f"{stub_url}/hook")

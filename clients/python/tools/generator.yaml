@@ -1,5 +1,3 @@
-# Bodies that the generator does not know by name.
+# The generator does not know this type of response.
 content_type_overrides:
-  application/vnd.synod.copy: application/octet-stream
   application/x-ndjson: application/octet-stream
-  application/yaml: text/plain

@@ -123,8 +123,7 @@ function inputsOf({ parameters = [], requestBody }: Operation, schemas: Schemas)
   })
   const [type, content] = Object.entries(requestBody?.content ?? {})[0] ?? []
   if (requestBody === undefined || type === undefined) return inputs
-  const typeText = type === 'application/octet-stream' ? 'Any bytes, with any content type' : `\`${type}\``
-  const note = `${requestBody.description ?? ''} ${typeText}${requestBody.required === true ? '' : ', optional'}.`
+  const note = `\`${type}\`${requestBody.required === true ? '' : ', optional'}. ${requestBody.description ?? ''}`
   const body = { title: 'Body', note: note.trim(), fields: fieldsOf(content?.schema ?? {}, schemas) }
   // Request headers are rarely needed, so they come last.
   const isHeaders = ({ title }: { title: string }) => title === PLACES.header

@@ -108,13 +108,13 @@ export interface Problem {
 export class RestatedError extends SynodError {
   readonly status: number
   /** Records that the request has certainly stored. */
-  readonly stored: number
+  readonly accepted: number
 
-  constructor(error: SynodError, status: number, stored: number) {
+  constructor(error: SynodError, status: number, accepted: number) {
     const { code, message, hint, retryAfterMs } = error
-    super(code, message, { hint, retryAfterMs, facts: { ...error.facts, stored }, cause: error })
+    super(code, message, { hint, retryAfterMs, facts: { ...error.facts, accepted }, cause: error })
     this.status = status
-    this.stored = stored
+    this.accepted = accepted
   }
 }
 
@@ -139,7 +139,7 @@ export function toProblem(
   const code = known?.code ?? 'internal'
   const restated = error instanceof RestatedError ? error : undefined
   const kind = ERRORS[code]
-  const isPartial = restated !== undefined && restated.stored > 0 && !isIdempotent
+  const isPartial = restated !== undefined && restated.accepted > 0 && !isIdempotent
   const isSafeToRetry = (isIdempotent || known?.isSafeToRetry === true) && kind.sideEffects === 'possible'
   const status =
     restated?.status ?? (code === 'partial-append' ? worstStatus(known?.facts['results']) : HTTP_STATUS[code])
@@ -155,7 +155,7 @@ export function toProblem(
     code,
     retryable: (kind.retryable && !isPartial) || isSafeToRetry,
     sideEffects:
-      restated?.stored || known?.facts['sideEffects'] === 'possible' ? 'possible' : kind.sideEffects,
+      restated?.accepted || known?.facts['sideEffects'] === 'possible' ? 'possible' : kind.sideEffects,
     hint: shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),

@@ -166,13 +166,14 @@ export function recoveryText(recovery: Schemas['Recovery'], confirm: string): st
   return lines.join('\n')
 }
 
-function rowOf(name: string, { voters, broker, copy }: RecoveredCopy, atRisk: string): string[] {
-  if (copy === 'damaged') return [name, voters.join(' '), '', 'cannot be recovered: its last copy is corrupt']
+function rowOf(name: string, { voters, broker, copyState }: RecoveredCopy, atRisk: string): string[] {
+  if (copyState === 'damaged')
+    return [name, voters.join(' '), '', 'cannot be recovered: its last copy is corrupt']
   return [
     name,
     voters.join(' '),
     `broker ${broker}`,
-    copy === 'none' ? 'everything: no copy is left' : atRisk,
+    copyState === 'none' ? 'everything: no copy is left' : atRisk,
   ]
 }
 

@@ -23,6 +23,16 @@ interface Schema {
   readonly enum?: string[]
 }
 
+interface Body {
+  readonly content?: Record<string, unknown>
+}
+
+interface Operation {
+  readonly operationId: string
+  readonly requestBody?: Body
+  readonly responses: Record<string, Body>
+}
+
 /** All fields and parameters below this part of a document. */
 function* fieldsIn(part: unknown): Generator<[name: string, schema: Schema]> {
   if (typeof part !== 'object' || part === null) return
@@ -55,6 +65,21 @@ test('the document for users is small, and has nothing that only tools need @lon
   const { paths } = openapiDocument(ENDPOINTS) as { paths: Record<string, object> }
   assert.ok(Object.values(paths).flatMap(Object.keys).length <= OPERATIONS_MAX)
   for (const path of Object.keys(paths)) assert.doesNotMatch(path, /\/(?:keys|copy|paxos|kill)\b/)
+})
+
+test('each operation has one shape of success, and takes JSON or bytes @long', () => {
+  const { paths } = openapiDocument(ENDPOINTS) as { paths: Record<string, Record<string, Operation>> }
+  for (const { operationId, requestBody, responses } of Object.values(paths).flatMap((methods) =>
+    Object.values(methods),
+  )) {
+    const successes = Object.entries(responses).filter(([status]) => status.startsWith('2'))
+    const [first, ...others] = successes.map(([, { content }]) => content)
+    // A generated client returns no bytes for a response without a body, but fails to parse it as JSON.
+    const isRaw = first?.['application/octet-stream'] !== undefined
+    for (const other of others) assert.deepEqual(isRaw ? (other ?? first) : other, first, operationId)
+    for (const type of Object.keys(requestBody?.content ?? {}))
+      assert.match(type, /^application\/(?:json|merge-patch\+json|octet-stream)$/, operationId)
+  }
 })
 
 test('commands use the same verbs, and their options the same units @long', async () => {

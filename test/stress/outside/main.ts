@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { checkWithAutobahn } from './autobahn/check.ts'
 import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
+import { GENERATOR_CHECKS } from './generators/check.ts'
 import { checkWithJwsVectors } from './jws/check.ts'
 import { checkWithGitleaks } from './gitleaks/check.ts'
 import { KAFKA_CHECKS } from './kafka/checks.ts'
@@ -25,6 +26,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   tls: checkTls,
   jws: checkWithJwsVectors,
   gitleaks: checkWithGitleaks,
+  ...GENERATOR_CHECKS,
   ...SHIPPER_CHECKS,
   ...KAFKA_CHECKS,
 }

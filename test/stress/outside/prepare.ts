@@ -27,11 +27,16 @@ export function pythonEnvironment(name: string, requirements: string): string {
   return join(folder, 'bin')
 }
 
-/** Loads an npm package, after installing those in `packages` if needed. */
+/** The folder with the npm packages that a source folder pins, after installing them if needed. */
+export function nodePackages(sources: string): string {
+  const folder = join(CACHE, sources)
+  runScript('packages.sh', join(OUTSIDE, sources), folder)
+  return folder
+}
+
+/** Loads one of the npm packages in `packages`. */
 export function nodePackage(name: string): unknown {
-  const folder = join(CACHE, 'packages')
-  runScript('packages.sh', join(OUTSIDE, 'packages'), folder)
-  return createRequire(join(folder, 'package.json'))(name)
+  return createRequire(join(nodePackages('packages'), 'package.json'))(name)
 }
 
 /** The path of a Go program, after building it if needed. */

@@ -31,12 +31,12 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
 
   await t.test('"Try it" sends the edited call, and shows the response', async () => {
     await tryIt('produceRecord')
-    await page.getByRole('textbox', { name: 'Body' }).fill('edited')
+    await page.getByRole('textbox', { name: 'Body' }).fill('"edited"')
     await click(page, 'Send')
     await outcome(page, '"offset": 0')
     await outcome(page, '201 Created')
     await outcome(page, 'synod-broker: 1')
-    assert.equal(await (await fetch(`${url}/v1/topics/orders/partitions/0/records/0`)).text(), 'edited')
+    assert.equal(await (await fetch(`${url}/v1/topics/orders/partitions/0/records/0`)).json(), 'edited')
     assert.deepEqual(await accessibilityFindings(page), [])
   })
 

@@ -64,7 +64,7 @@ test('docs/shippers.md, docs/traces.md and ship.sh work as written', { skip: wit
 seq 12000 > long.log && sh ship.sh long.log >/dev/null && sh ship.sh long.log
 curl -s 'localhost:8080/v1/topics/logs/partitions/0/records?from=latest'\n`
   const shown =
-    '{"stored":10000,"splitLines":0,"duplicate":true}\n{"stored":2000,"splitLines":0,"duplicate":true}\n{…"highWatermark":12004…}'
+    '{"accepted":10000,"splitLines":0,"duplicate":true}\n{"accepted":2000,"splitLines":0,"duplicate":true}\n{…"highWatermark":12004…}'
   await reader.follow({ language: 'sh', code, line: 1, shown })
   await reader.stop()
 })

@@ -131,7 +131,7 @@ export interface paths {
         put?: never;
         /**
          * Append plain lines, as log shippers send them
-         * @description Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         * @description Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["produceLines"];
         delete?: never;
@@ -3217,25 +3217,42 @@ export interface components {
             partitions?: number;
             config?: components["schemas"]["TopicConfigChange"];
         };
-        ScheduleReceipt: {
+        /** @description A stored record has `partition`, `offset` and `timestamp`. A record for later has `schedule` and `at` instead. */
+        ProduceReceipt: {
             /**
              * @description The name of a topic.
              * @example orders
              */
             topic: string;
             /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /**
+             * Format: int64
+             * @description Omitted for a duplicate whose offset the broker no longer remembers.
+             */
+            offset?: number;
+            /**
+             * Format: date-time
+             * @description The timestamp that readers see.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp?: string;
+            /** @description An earlier attempt was already stored. */
+            duplicate: boolean;
+            /**
              * @description The name of a schedule.
              * @example weekly
              */
-            schedule: string;
+            schedule?: string;
             /**
              * Format: date-time
              * @description When the record is due.
              * @example 2026-01-31T12:00:00.000Z
              */
-            at: string;
-            /** @description An earlier attempt was already stored. */
-            duplicate: boolean;
+            at?: string;
         };
         BatchReceipt: {
             results: components["schemas"]["Receipt"][];
@@ -3244,8 +3261,8 @@ export interface components {
             records: components["schemas"]["RecordInput"][];
         };
         LinesReceipt: {
-            /** @description The number of records. */
-            stored: number;
+            /** @description The number of records that are stored. */
+            accepted: number;
             /** @description The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`. */
             splitLines: number;
             /** @description An earlier attempt had stored all these records. */
@@ -3385,6 +3402,26 @@ export interface components {
             topic: string;
             /** @description The name of the group. */
             group: string;
+        };
+        ScheduleReceipt: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * @description The name of a schedule.
+             * @example weekly
+             */
+            schedule: string;
+            /**
+             * Format: date-time
+             * @description When the record is due.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            at: string;
+            /** @description An earlier attempt was already stored. */
+            duplicate: boolean;
         };
         /** @description A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn. */
         ScheduleInput: {
@@ -4840,7 +4877,7 @@ export interface components {
                  * @description `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
                  * @enum {string}
                  */
-                copy: "kept" | "none" | "damaged";
+                copyState: "kept" | "none" | "damaged";
                 /**
                  * Format: int64
                  * @description Records below this offset are kept. Later ones may be lost.
@@ -4875,7 +4912,7 @@ export interface components {
                  * @description `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
                  * @enum {string}
                  */
-                copy: "kept" | "none" | "damaged";
+                copyState: "kept" | "none" | "damaged";
                 /**
                  * Format: int64
                  * @description Records below this offset are kept. Later ones may be lost.
@@ -5556,7 +5593,7 @@ export interface components {
         "prefix-query": string;
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
         "record-headers-base64-header": string;
-        /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
+        /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
         "record-timestamp-header": string;
         /** @description `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor. */
         "order-query": "oldest" | "newest";
@@ -5892,7 +5929,7 @@ export interface operations {
                 "expected-offset"?: components["parameters"]["expected-offset-header"];
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
                 "record-headers-base64"?: components["parameters"]["record-headers-base64-header"];
-                /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
+                /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
                 "record-timestamp"?: components["parameters"]["record-timestamp-header"];
             };
             path: {
@@ -5901,11 +5938,15 @@ export interface operations {
             };
             cookie?: never;
         };
-        /** @description The value. */
+        /** @description The value. With another Content-Type, it may be text or any bytes. A generated client sends those in a batch. */
         requestBody: {
             content: {
-                /** @example hello */
-                "application/octet-stream": string;
+                /**
+                 * @example {
+                 *       "amount": 12
+                 *     }
+                 */
+                "application/json": unknown;
             };
         };
         responses: {
@@ -5918,7 +5959,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Receipt"];
+                    "application/json": components["schemas"]["ProduceReceipt"];
                 };
             };
             /** @description Stored. */
@@ -5929,7 +5970,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Receipt"];
+                    "application/json": components["schemas"]["ProduceReceipt"];
                 };
             };
             /** @description Scheduled. */
@@ -5939,7 +5980,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ScheduleReceipt"];
+                    "application/json": components["schemas"]["ProduceReceipt"];
                 };
             };
             /** @description Another broker leads all partitions of the request. */
@@ -6067,10 +6108,14 @@ export interface operations {
             };
             cookie?: never;
         };
-        /** @description One RecordInput per line. */
+        /** @description One RecordInput per line. The type `application/x-ndjson` is accepted too. */
         requestBody: {
             content: {
-                "application/x-ndjson": string;
+                /**
+                 * @example {"key":"ada","value":{"amount":12}}
+                 *     {"text":"hello"}
+                 */
+                "application/octet-stream": string;
             };
         };
         responses: {
@@ -6114,10 +6159,21 @@ export interface operations {
             };
             cookie?: never;
         };
-        /** @description One value per line. */
+        /** @description The values. With `application/x-ndjson` or `text/plain`, send one per line. */
         requestBody: {
             content: {
-                "application/x-ndjson": string;
+                /**
+                 * @example [
+                 *       {
+                 *         "host": "web-1",
+                 *         "message": "started"
+                 *       },
+                 *       {
+                 *         "host": "web-2"
+                 *       }
+                 *     ]
+                 */
+                "application/json": unknown[];
             };
         };
         responses: {
@@ -6204,10 +6260,19 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Committed. */
+            /** @description An earlier attempt was already committed. */
             200: {
                 headers: {
                     "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BatchReceipt"];
+                };
+            };
+            /** @description Committed. */
+            201: {
+                headers: {
                     [name: string]: unknown;
                 };
                 content: {
@@ -6716,7 +6781,7 @@ export interface operations {
                 "if-none-match"?: "*";
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
                 "record-headers-base64"?: components["parameters"]["record-headers-base64-header"];
-                /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
+                /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
                 "record-timestamp"?: components["parameters"]["record-timestamp-header"];
             };
             path: {
@@ -6727,11 +6792,15 @@ export interface operations {
             };
             cookie?: never;
         };
-        /** @description The value. */
+        /** @description The value. With another Content-Type, it may be text or any bytes. A generated client sends those in a batch. */
         requestBody: {
             content: {
-                /** @example hello */
-                "application/octet-stream": string;
+                /**
+                 * @example {
+                 *       "amount": 12
+                 *     }
+                 */
+                "application/json": unknown;
             };
         };
         responses: {

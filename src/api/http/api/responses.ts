@@ -77,10 +77,15 @@ export function textResponse<Type extends string>(description: string, type: Typ
   return { description, content }
 }
 
-/** The OpenAPI `content` of a response whose body is one record's raw value. The record's other fields are sent as HTTP headers. */
-export const valueContent = {
-  'application/octet-stream': { schema: z.string().openapi({ format: 'binary' }) },
+export const bytesSchema = z.string().openapi({ format: 'binary' })
+
+/** A response with one JSON value per line. Generated clients can read this content type only as bytes. */
+export function linesResponse(description: string) {
+  return { description, content: { 'application/x-ndjson': { schema: bytesSchema } } }
 }
+
+/** The OpenAPI `content` of a response whose body is one record's raw value. The record's other fields are sent as HTTP headers. */
+export const valueContent = { 'application/octet-stream': { schema: bytesSchema } }
 export const valueHeaderShape = {
   'Record-Offset': z.string(),
   'Record-Partition': z.string(),

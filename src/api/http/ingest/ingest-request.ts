@@ -37,10 +37,10 @@ export async function serveIngest(
   await new IngestRequest(exchange, topic, options, query.receipts !== 'false').run()
 }
 
-/** Throws 'unsupported-media-type' if the request names a content type other than NDJSON. */
+/** Throws 'unsupported-media-type' if the request names a content type other than NDJSON or plain bytes. */
 function checkType(contentType: string | undefined): void {
   const named = namedContentType(contentType)
-  if (named === undefined || isNdjsonType(named)) return
+  if (named === undefined || named === 'application/octet-stream' || isNdjsonType(named)) return
   throw new SynodError('unsupported-media-type', `The body is '${named.slice(0, 100)}'.`, {
     hint: 'Send one record per line with Content-Type: application/x-ndjson, one JSON document to …/batches, or plain lines to …/lines.',
   })

@@ -36,7 +36,7 @@ export interface LinesTarget {
 
 export interface LinesOutcome {
   /** The number of records stored, including those that an earlier attempt of this request stored. */
-  stored: number
+  accepted: number
   splitLines: number
   /** The number of stored records that were not duplicates from an earlier attempt. */
   newCount: number
@@ -44,10 +44,10 @@ export interface LinesOutcome {
 
 /**
  * Validates all lines, then stores them one batch at a time. Throws ClientGone, 'batch-too-large', or any error from validating or
- * appending a batch, with the count of records stored so far in `stored`. Transient errors have status 503.
+ * appending a batch, with the count of records stored so far in `accepted`. Transient errors have status 503.
  */
 export async function storeLines(exchange: Exchange, target: LinesTarget): Promise<LinesOutcome> {
-  const outcome = { stored: 0, splitLines: 0, newCount: 0 }
+  const outcome = { accepted: 0, splitLines: 0, newCount: 0 }
   const format = linesFormatOf(exchange.incoming.headers['content-type'])
   const write = new ProduceRequest(exchange, target.topic, Math.min(exchange.body.length, LINE_BATCH_BYTES))
   try {
@@ -76,7 +76,7 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
     }
     return outcome
   } catch (error) {
-    throw error instanceof SynodError ? forShippers(error, outcome.stored) : error
+    throw error instanceof SynodError ? forShippers(error, outcome.accepted) : error
   } finally {
     write.end()
   }
@@ -140,7 +140,7 @@ async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: Line
   for (const each of await write.append(plan))
     if (each.receipt === undefined) errors.push(each.error)
     else {
-      outcome.stored += each.part.drafts.length
+      outcome.accepted += each.part.drafts.length
       if (!each.receipt.duplicate) outcome.newCount += each.part.drafts.length
     }
   if (errors.length > 0) throw errors.find(mayHaveStored) ?? errors[0]
@@ -154,8 +154,8 @@ function mayHaveStored(error: unknown): boolean {
 }
 
 /** Gives transient errors status 503, which every log shipper retries. Some drop their lines after 507 or 504, and most after 409. */
-function forShippers(error: SynodError, stored: number): SynodError {
+function forShippers(error: SynodError, accepted: number): SynodError {
   const status = HTTP_STATUS[error.code]
   const mayPass = status >= 500 || WORTH_WAITING.includes(error.code)
-  return mayPass || stored > 0 ? new RestatedError(error, mayPass ? 503 : status, stored) : error
+  return mayPass || accepted > 0 ? new RestatedError(error, mayPass ? 503 : status, accepted) : error
 }

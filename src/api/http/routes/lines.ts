@@ -5,7 +5,7 @@ import { invalidParameter } from '../../../base/errors.ts'
 import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { directEndpoint, type Endpoint } from '../api/endpoint.ts'
 import { idempotencyKey, topicParams } from '../api/parameters.ts'
-import { jsonResponse } from '../api/responses.ts'
+import { json, jsonResponse } from '../api/responses.ts'
 import { KEY_POINTER, KeyPointer } from '../lines/key-pointer.ts'
 import { LINES_MAX, storeLines } from '../lines/store-lines.ts'
 import { sendJson } from '../server/response.ts'
@@ -17,7 +17,7 @@ const UNSUPPORTED_HEADERS = Object.keys(idempotencyHeaders.shape).filter((name) 
 
 const linesReceiptSchema = z
   .object({
-    stored: z.int().describe('The number of records.'),
+    accepted: z.int().describe('The number of records that are stored.'),
     splitLines: z
       .int()
       .describe(
@@ -37,7 +37,7 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
     summary: 'Append plain lines, as log shippers send them',
     description:
       'Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, ' +
-      'or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and ' +
+      'or each element of an array. `Content-Encoding: gzip` is accepted. A body has at most 10 MiB and ' +
       `${withCommas(LINES_MAX)} lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. ` +
       'The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` ' +
       'and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again.',
@@ -62,14 +62,8 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
         'idempotency-key': idempotencyKey.describe('Makes retries of this request safe for 10 minutes.'),
       }),
       body: {
-        description: 'One value per line.',
-        content: {
-          'application/x-ndjson': {
-            schema: z
-              .string()
-              .openapi({ example: '{"host":"web-1","message":"started"}\n{"host":"web-2"}\n' }),
-          },
-        },
+        description: 'The values. With `application/x-ndjson` or `text/plain`, send one per line.',
+        content: json(z.array(z.unknown()), [{ host: 'web-1', message: 'started' }, { host: 'web-2' }]),
         required: true,
       },
     },
@@ -91,14 +85,14 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
         `Lines cannot have the header ${unsupported}.`,
         'Use an Idempotency-Key, or send the records to …/batches.',
       )
-    const { stored, splitLines, newCount } = await storeLines(exchange, {
+    const { accepted, splitLines, newCount } = await storeLines(exchange, {
       topic: params.topic,
       partition: query.partition,
       pointer: query.key === undefined ? undefined : new KeyPointer(query.key),
       options: plainOptionsOf(exchange, headers, query.acks),
     })
-    const duplicate = newCount === 0 && stored > 0
-    const receipt = JSON.stringify({ stored, splitLines, duplicate })
+    const duplicate = newCount === 0 && accepted > 0
+    const receipt = JSON.stringify({ accepted, splitLines, duplicate })
     sendJson(
       exchange.outgoing,
       newCount === 0 ? 200 : 201,

@@ -95,7 +95,7 @@ const recoveryRequestSchema = z
 const copyShape = {
   voters: brokers('The voters, of which no majority is left.'),
   broker: brokerIdSchema('The broker that continues.'),
-  copy: z
+  copyState: z
     .enum(['kept', 'none', 'damaged'])
     .describe('`none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.'),
   nextOffset: count('Records below this offset are kept. Later ones may be lost.').optional(),

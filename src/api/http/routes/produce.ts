@@ -8,13 +8,14 @@ import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
 import {
+  bytesSchema,
   INVALID_BODY,
   json,
   jsonResponse,
   KEY_INDEX_CODES,
+  linesResponse,
   PARTITION_MISSING,
   redirectResponse,
-  textResponse,
 } from '../api/responses.ts'
 import {
   dueShape,
@@ -53,22 +54,28 @@ export const recordHeaderShape = {
     .describe(
       'Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.',
     ),
+  // With `format: date-time`, some generated clients would write this header in their language's own format.
   'record-timestamp': recordTimestamp.optional().openapi({
     type: 'string',
-    format: 'date-time',
-    description: 'The producer’s timestamp. Readers see it, but the broker does not use it.',
+    description: 'The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it.',
   }),
 }
+/** The document declares only JSON, because a generated client sends one content type and its readers expect `value`. */
 export const recordBody = {
-  description: 'The value.',
-  content: {
-    'application/octet-stream': {
-      schema: z.string().openapi({ format: 'binary' }),
-      example: 'hello',
-    },
-  },
+  description:
+    'The value. With another Content-Type, it may be text or any bytes. A generated client sends those in a batch.',
+  content: json(z.unknown(), { amount: 12 }),
   required: true,
 }
+
+/** One type for both outcomes of a single produce, because most generated clients parse every success as the first. */
+const produceReceiptSchema = receiptSchema
+  .partial({ partition: true, timestamp: true })
+  .extend(scheduleReceiptSchema.pick({ schedule: true, at: true }).partial().shape)
+  .openapi('ProduceReceipt', {
+    description:
+      'A stored record has `partition`, `offset` and `timestamp`. A record for later has `schedule` and `at` instead.',
+  })
 
 export const producedHeaders = z.object({
   'Synod-Leader': z.string().optional().describe('The broker that leads the partition.'),
@@ -142,11 +149,11 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         body: recordBody,
       },
       responses: {
-        200: jsonResponse('An earlier attempt was already stored.', receiptSchema, replayedHeaders),
-        201: jsonResponse('Stored.', receiptSchema, producedHeaders),
+        200: jsonResponse('An earlier attempt was already stored.', produceReceiptSchema, replayedHeaders),
+        201: jsonResponse('Stored.', produceReceiptSchema, producedHeaders),
         202: jsonResponse(
           'Scheduled.',
-          scheduleReceiptSchema,
+          produceReceiptSchema,
           replayedHeaders.pick({ 'Idempotency-Replayed': true }),
         ),
         307: redirectResponse,
@@ -252,19 +259,19 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         }),
         headers: idempotencyHeaders.omit({ 'producer-gaps': true }),
         body: {
-          description: 'One RecordInput per line.',
+          description: 'One RecordInput per line. The type `application/x-ndjson` is accepted too.',
+          // Generated clients would encode a body of type application/x-ndjson once more, as one JSON string.
           content: {
-            'application/x-ndjson': {
-              schema: z
-                .string()
-                .openapi({ example: '{"key":"ada","value":{"amount":12}}\n{"text":"hello"}\n' }),
+            'application/octet-stream': {
+              schema: bytesSchema,
+              example: '{"key":"ada","value":{"amount":12}}\n{"text":"hello"}\n',
             },
           },
           required: true,
         },
       },
       responses: {
-        200: textResponse('One receipt per line, then a final line.', 'application/x-ndjson'),
+        200: linesResponse('One receipt per line, then a final line.'),
         307: redirectResponse,
       },
       problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],

@@ -28,7 +28,13 @@ import {
   ticket,
   topicParams,
 } from '../api/parameters.ts'
-import { PARTITION_MISSING, READ_CODES, redirectResponse, textResponse } from '../api/responses.ts'
+import {
+  linesResponse,
+  PARTITION_MISSING,
+  READ_CODES,
+  redirectResponse,
+  textResponse,
+} from '../api/responses.ts'
 import type { Problem } from '../problem.ts'
 import { ndjsonOf } from '../records/encoded-batch.ts'
 import { recordJson } from '../records/record-json.ts'
@@ -70,7 +76,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         }),
       },
       responses: {
-        200: textResponse('The records.', 'application/x-ndjson'),
+        200: linesResponse('The records.'),
         307: redirectResponse,
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
@@ -122,7 +128,9 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
             .string()
             .max(8_192)
             .optional()
-            .describe('Last-Event-ID for EventSource polyfills. The header takes precedence.'),
+            .describe('Last-Event-ID for EventSource polyfills. The header takes precedence.')
+            // oapi-codegen would give this parameter the same name as the header.
+            .openapi({ param: { 'x-go-name': 'LastEventIdQuery' } }),
         }),
       },
       responses: {

@@ -81,10 +81,11 @@ export const TRANSACTION_ENDPOINT: Endpoint = directEndpoint({
     },
     responses: {
       200: jsonResponse(
-        'Committed.',
+        'An earlier attempt was already committed.',
         batchReceiptSchema,
         replayedHeaders.pick({ 'Idempotency-Replayed': true }),
       ),
+      201: jsonResponse('Committed.', batchReceiptSchema),
     },
     problems: [
       ...INVALID_BODY,
@@ -125,7 +126,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = directEndpoint({
     if (isReplay) headers['Idempotency-Replayed'] = 'true'
     headers['Content-Type'] = 'application/json'
     const results = receipts.map((receipt, index) => receiptJson({ name: records[index]!.topic }, receipt))
-    return { status: 200, headers, body: `{"results":[${results.join(',')}]}` }
+    return { status: isReplay ? 200 : 201, headers, body: `{"results":[${results.join(',')}]}` }
   },
 })
 

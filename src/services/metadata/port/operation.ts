@@ -157,5 +157,5 @@ export function recoveryJson({ lost, metadata, partitions, healthyCount, operati
 }
 
 function copyJson({ voters, broker, copy, nextOffset, undecidedCount }: RecoveredCopy) {
-  return { voters: voters.map(String), broker: String(broker), copy, nextOffset, undecidedCount }
+  return { voters: voters.map(String), broker: String(broker), copyState: copy, nextOffset, undecidedCount }
 }

@@ -56,7 +56,7 @@ test('POST /v1/transactions @long', async (suite) => {
         key: `k${index % 5}`,
         value: index,
       }))
-      const { body } = await run({ records }).expect(200)
+      const { body } = await run({ records }).expect(201)
       assert.deepEqual(pluck(body.results as typeof records, 'topic'), pluck(records, 'topic'))
       for (const [index, { topic, partition, offset }] of body.results.entries())
         await api
@@ -67,7 +67,7 @@ test('POST /v1/transactions @long', async (suite) => {
 
   await suite.test('a commit leaves no gap', async (t) => {
     const { run, both, read, a } = await scene(t)
-    for (const text of ['one', 'two']) await run({ records: both(text) }).expect(200)
+    for (const text of ['one', 'two']) await run({ records: both(text) }).expect(201)
     assert.deepEqual(await read(a), ['0 one', '1 two'])
   })
 
@@ -81,7 +81,7 @@ test('POST /v1/transactions @long', async (suite) => {
         partition: index % 2 === 0 ? 1 : undefined,
       }))
       const request = { records, settle: [{ ...(await fetch('queue')), rest: 'done' }] }
-      const first = await run(request, 'retry').expect(200)
+      const first = await run(request, 'retry').expect(201)
       log.beforeAppend = failWith('internal', 'A retry appends nothing.')
       const results = first.body.results.map((receipt: object) => ({ ...receipt, duplicate: true }))
       await run(request, 'retry').expect(200, { results }).expect('Idempotency-Replayed', 'true')
@@ -99,7 +99,7 @@ test('POST /v1/transactions @long', async (suite) => {
     await eventually(async () =>
       assert.equal(await log.resolve(shared.topics.known(a)!, 0, { kind: 'end' }), 1),
     )
-    await eventually(() => run(request, 'hang').expect(200))
+    await eventually(() => run(request, 'hang').expect(201))
     release()
     problem('transaction-ended', { retryable: true, sideEffects: 'none' })(await first)
     assert.deepEqual([await read(a), await read(b)], [['1 once'], ['0 once']])
@@ -110,10 +110,10 @@ test('POST /v1/transactions @long', async (suite) => {
       const { run, both, read, fetch, lag, a } = await scene(t)
       const delivery = await fetch(mode)
       const first = { records: both('first'), settle: [{ ...delivery, done: ['0@0'] }] }
-      await run(first).expect(200)
+      await run(first).expect(201)
       assert.equal(await lag(), 1)
       await run(first).expect(problem('delivery-lost', { sideEffects: 'none' }))
-      await run({ records: both('rest'), settle: [{ ...delivery, rest: 'done' }] }).expect(200)
+      await run({ records: both('rest'), settle: [{ ...delivery, rest: 'done' }] }).expect(201)
       assert.deepEqual([await lag(), await read(a)], [0, ['0 first', '1 rest']])
     })
 
@@ -151,7 +151,7 @@ test('POST /v1/transactions @long', async (suite) => {
     assert.deepEqual(await Promise.all(firsts), ['1 plain', '1 plain', '1 plain', '1 plain'])
     assert.deepEqual([await read(a), await lag()], [['1 plain'], 2])
     await api.get(`/v1/topics/${a}/partitions/0/records/0`).expect(problem('record-removed'))
-    await run({ settle: [{ ...delivery, rest: 'done' }] }).expect(200, { results: [] })
+    await run({ settle: [{ ...delivery, rest: 'done' }] }).expect(201, { results: [] })
     assert.equal(await lag(), 0)
   })
 
@@ -243,7 +243,7 @@ test('POST /v1/transactions @long', async (suite) => {
       )
       const own = { records: [{ topic: a, key: 'ada' }] }
       for (const [offset, send] of [forAda, forA].entries())
-        assert.equal((await send(own).expect(200)).body.results[0].offset, offset)
+        assert.equal((await send(own).expect(201)).body.results[0].offset, offset)
       const worker = await keyWith(`read:${input}`, 'join:g')
       await worker({ settle }).expect(fields({ results: [] }))
     },

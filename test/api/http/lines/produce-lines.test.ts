@@ -43,7 +43,7 @@ test('the content type decides which lines are JSON, and no line is rejected @lo
   const body = Buffer.concat([Buffer.from('{"a":1}\n12\n{"a":\n'), Buffer.of(0xff)])
   for (const request of [typed('application/x-ndjson', body), sent(body), typed('text/plain', body)]) {
     const answer = await opened.call('POST', LINES, request)
-    assert.deepEqual([answer.status, answer.json()], [201, { stored: 4, splitLines: 0, duplicate: false }])
+    assert.deepEqual([answer.status, answer.json()], [201, { accepted: 4, splitLines: 0, duplicate: false }])
   }
   assert.deepEqual((await recordsOf(opened)).map(contentOf), [
     ...[{ value: { a: 1 } }, { value: 12 }, '{"a":', '/w=='],
@@ -87,7 +87,7 @@ test('a line that is too long is stored in pieces, which join to the line @long'
   const long = `{"host":"h0","message":"${'é€'.repeat(500)}"}`
   const request = sent(`${numbered(999)}\n${long}\nlast`, { traceparent: TRACE })
   assert.deepEqual((await opened.call('POST', `${LINES}?key=/host`, request)).json(), {
-    stored: 1_003,
+    accepted: 1_003,
     splitLines: 1,
     duplicate: false,
   })
@@ -122,7 +122,7 @@ test('a retry with the Idempotency-Key stores only what is missing, whatever its
     if (ports.log.appends.length === 5) throw new SynodError('no-leader', 'An election is running.')
   }
   const problem = await refused('no-leader', 'POST', path, sent(body, key))
-  assert.ok(problem.retryable && problem.sideEffects === 'possible' && Number(problem['stored']) > 1_000)
+  assert.ok(problem.retryable && problem.sideEffects === 'possible' && Number(problem['accepted']) > 1_000)
   assert.equal(
     (await call('POST', path, sent(gzipSync(body), { ...key, ...GZIP, traceparent: TRACE }))).status,
     201,
@@ -142,23 +142,23 @@ test('every error that may pass is a 503, and says whether lines were stored @lo
     ports.log.beforeAppend = () => {
       if (ports.log.appends.length === 2) throw new SynodError(code, 'It failed.')
     }
-    const { status, stored, retryable, sideEffects } = await refused(
+    const { status, accepted, retryable, sideEffects } = await refused(
       code,
       'POST',
       LINES,
       sent(numbered(2_500)),
     )
-    assert.deepEqual([status, stored, retryable, sideEffects], [503, 1_000, false, 'possible'])
+    assert.deepEqual([status, accepted, retryable, sideEffects], [503, 1_000, false, 'possible'])
     assert.equal(ports.log.appends.length, 2)
   }
   await ports.topics.change('t', { closed: true })
-  const { status, stored, sideEffects, retryAfterMs } = await refused(
+  const { status, accepted, sideEffects, retryAfterMs } = await refused(
     'topic-closed',
     'POST',
     LINES,
     sent('a'),
   )
-  assert.deepEqual([status, stored, sideEffects, retryAfterMs], [503, 0, 'none', 1_000])
+  assert.deepEqual([status, accepted, sideEffects, retryAfterMs], [503, 0, 'none', 1_000])
 })
 
 test('a request that is rejected for its own fault stores nothing @long', async (t) => {
@@ -186,7 +186,7 @@ test('a request that is rejected for its own fault stores nothing @long', async 
   assert.equal((await toTable('key-required', 'plain'))['line'], 1_501)
   assert.equal((await toTable('record-too-large', `{"host":"a","b":"${'x'.repeat(1_000)}"}`))['line'], 1_501)
   const empty = await call('POST', LINES, sent('\n'))
-  assert.deepEqual([empty.status, empty.json()], [200, { stored: 0, splitLines: 0, duplicate: false }])
+  assert.deepEqual([empty.status, empty.json()], [200, { accepted: 0, splitLines: 0, duplicate: false }])
   assert.equal(ports.log.appends.length, 0)
 })
 

@@ -105,7 +105,7 @@ test('the retry of a transaction gets its receipts after one of its topics was d
   await ports.topics.add('t')
   const [method, path, body, headers] = WRITES['a transaction']!('t', 'k')
   const send = () => call(method, path, { body, headers: { ...headers } })
-  assert.equal((await send()).status, 200)
+  assert.equal((await send()).status, 201)
   await api.delete('/v1/topics/t').expect(204)
   await eventually(async () => assert.match((await send()).text, /"offset":0,.*"duplicate":true/))
 })

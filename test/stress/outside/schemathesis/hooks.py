@@ -1,4 +1,4 @@
-"""Teaches schemathesis NDJSON, and the few rules of the API that a schema cannot express."""
+"""Teaches schemathesis the body of a copy, and the few rules of the API that a schema cannot express."""
 
 import json
 import os
@@ -7,7 +7,7 @@ import re
 import schemathesis
 
 
-@schemathesis.serializer("application/x-ndjson", "application/vnd.synod.copy")
+@schemathesis.serializer("application/vnd.synod.copy")
 def lines_of_json(ctx, value):
     """The bytes themselves: a dictionary would be sent as a form."""
     if isinstance(value, bytes):
@@ -90,8 +90,8 @@ def filter_failure(ctx, failure, case, response):
     """Returns False for a response that is right although a check objects to it."""
     kind = type(failure).__name__
     if kind == "AcceptedNegativeData":
-        # HTTP cannot tell a missing body from a text without lines.
-        if case.path.endswith("/lines") and "Missing request body" in failure.message:
+        # Log shippers lose what is refused, so any body is stored as lines.
+        if case.path.endswith("/lines") and "body" in failure.message:
             return False
         # The document says that an optional field that is null counts as omitted.
         return not is_valid_without_nulls(case, failure)
