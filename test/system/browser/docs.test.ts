@@ -89,7 +89,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ name: 'ada', grants: ['admin'] }),
     })
-    const { key: secret } = (await created.json()) as { key: string }
+    const { secret } = (await created.json()) as { secret: string }
     const status = async () =>
       (await fetch(`${url}/v1/topics/orders`, { headers: { authorization: `Bearer ${secret}` } })).status
     await tryIt('deleteTopic')

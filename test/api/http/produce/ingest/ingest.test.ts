@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 
 import { SynodError } from '../../../../../src/base/errors.ts'
+import { hashPartition } from '../../../../../src/services/log/port/partitioner.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { gate } from '../../support/test-ports.ts'
@@ -267,7 +268,9 @@ test('the first line after a change of the topic follows its new settings and pa
   await eventually(() => assert.equal(ingest.lines.length, 1))
   await ports.topics.change('t', { maxRecordBytes: 100 }, 7)
   ingest.send(`{"key":"123456789","text":"${'b'.repeat(50)}"}\n`)
-  await eventually(() => assert.equal(ports.log.appends[1]?.partition, 0xcbf43926 % 7))
+  await eventually(() =>
+    assert.equal(ports.log.appends[1]?.partition, hashPartition('murmur2', '123456789', 7)),
+  )
 })
 
 test('at shutdown, lines in flight are acknowledged and the rest fail with draining @long', async (t) => {
