@@ -24,6 +24,7 @@ channels:
       Subprotocol synod.v1.json (the default) or synod.v1.bin.
 
       Close codes:
+      - 1000: a simple subscription has sent everything, and the reason is `until` or `closed`: stop
       - 1001: the broker is shutting down and has sent `goaway`: reconnect to another broker immediately
       - 1012: the broker is shutting down and could not send `goaway`: reconnect to another broker
       - 1013: the broker is overloaded: reconnect with backoff, preferably to another broker
@@ -79,6 +80,8 @@ channels:
         $ref: "#/components/messages/heartbeat"
       reset:
         $ref: "#/components/messages/reset"
+      complete:
+        $ref: "#/components/messages/complete"
       end:
         $ref: "#/components/messages/end"
       goaway:
@@ -137,6 +140,7 @@ operations:
       - $ref: "#/channels/session/messages/produced"
       - $ref: "#/channels/session/messages/heartbeat"
       - $ref: "#/channels/session/messages/reset"
+      - $ref: "#/channels/session/messages/complete"
       - $ref: "#/channels/session/messages/end"
       - $ref: "#/channels/session/messages/goaway"
       - $ref: "#/channels/session/messages/error"
@@ -333,6 +337,11 @@ components:
       title: reset
       payload:
         $ref: "#/components/schemas/ResetFrame"
+    complete:
+      name: complete
+      title: complete
+      payload:
+        $ref: "#/components/schemas/CompleteFrame"
     end:
       name: end
       title: end
@@ -904,6 +913,38 @@ components:
         - state
       additionalProperties: false
       description: A broker has a new state. For `dead`, the time is that of its last message.
+    CompleteFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - complete
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        epoch:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
+          format: int64
+        end:
+          $ref: "#/components/schemas/EndReason"
+        cursor:
+          type: string
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+      required:
+        - type
+        - sid
+        - epoch
+        - end
+        - cursor
+      additionalProperties: false
+      description: "The subscription has sent everything. It stays until `unsubscribe`: it can seek, and continues if a closed topic is reopened."
     ControllerEvent:
       type: object
       properties:
@@ -1027,6 +1068,12 @@ components:
         - sid
       additionalProperties: false
       description: The subscription has ended as requested. No more frames follow for it.
+    EndReason:
+      type: string
+      enum:
+        - until
+        - closed
+      description: "The reader has got everything: all records before its `until`, or all records of a `closed` topic."
     ErrorCode:
       type: string
       enum:
@@ -2193,7 +2240,7 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -2616,7 +2663,12 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`."
+        until:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: Where to end (exclusive), as in the query of a stream. A seek keeps it.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -2665,6 +2717,9 @@ components:
         cursor:
           type: string
           description: The position after this frame. Omitted only for a group.
+        until:
+          type: string
+          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
         mode:
           $ref: "#/components/schemas/GroupMode"
         member:

@@ -285,7 +285,12 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`."
+        until:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: Where to end (exclusive), as in the query of a stream. A seek keeps it.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -557,7 +562,7 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -995,6 +1000,9 @@ components:
         cursor:
           type: string
           description: The position after this frame. Omitted only for a group.
+        until:
+          type: string
+          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
         mode:
           $ref: "#/components/schemas/GroupMode"
         member:
@@ -1347,6 +1355,44 @@ components:
         - resumeFrom
       additionalProperties: false
       description: The next records were trimmed. The subscription continues at the earliest remaining record.
+    CompleteFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - complete
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        epoch:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
+          format: int64
+        end:
+          $ref: "#/components/schemas/EndReason"
+        cursor:
+          type: string
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+      required:
+        - type
+        - sid
+        - epoch
+        - end
+        - cursor
+      additionalProperties: false
+      description: "The subscription has sent everything. It stays until `unsubscribe`: it can seek, and continues if a closed topic is reopened."
+    EndReason:
+      type: string
+      enum:
+        - until
+        - closed
+      description: "The reader has got everything: all records before its `until`, or all records of a `closed` topic."
     EndFrame:
       type: object
       properties:
@@ -2868,7 +2914,7 @@ components:
           description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
         closed:
           type: boolean
-          description: A closed topic takes no more records.
+          description: A closed topic takes no more records, and its readers end after the last one.
       required:
         - retentionMs
         - retentionFrom
@@ -3247,7 +3293,7 @@ components:
           description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
         closed:
           type: boolean
-          description: A closed topic takes no more records.
+          description: A closed topic takes no more records, and its readers end after the last one.
       additionalProperties: false
       description: Omitted settings keep their values, or get their defaults in a new topic.
     TopicChange:
@@ -3814,6 +3860,11 @@ components:
         upToDate:
           type: boolean
           description: There was nothing more to read.
+        end:
+          $ref: "#/components/schemas/EndReason"
+        until:
+          type: string
+          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -3904,6 +3955,11 @@ components:
         upToDate:
           type: boolean
           description: There was nothing more to read in any partition.
+        end:
+          $ref: "#/components/schemas/EndReason"
+        until:
+          type: string
+          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -7011,6 +7067,15 @@ components:
       description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
       name: from
       in: query
+    until-query:
+      schema:
+        type: string
+        maxLength: 8200
+        description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+      required: false
+      description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+      name: until
+      in: query
     key-query:
       schema:
         type: array
@@ -7844,6 +7909,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
+        - $ref: "#/components/parameters/until-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/key-query"
@@ -8544,7 +8610,7 @@ paths:
       tags:
         - records
       summary: Read a page of records
-      description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys."
+      description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -8565,15 +8631,7 @@ paths:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"
         - $ref: "#/components/parameters/from-query"
-        - schema:
-            type: string
-            maxLength: 8200
-            description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
-            example: "100"
-          required: false
-          description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
-          name: until
-          in: query
+        - $ref: "#/components/parameters/until-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/key-query"
@@ -9070,7 +9128,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, one JSON object per line
-      description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.'
+      description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.'
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9090,17 +9148,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "true"
-            description: "`false` stops at the current end of the topic, and makes `earliest` the default for `from`."
-          required: false
-          description: "`false` stops at the current end of the topic, and makes `earliest` the default for `from`."
-          name: follow
-          in: query
+        - $ref: "#/components/parameters/until-query"
         - $ref: "#/components/parameters/partition-query"
         - $ref: "#/components/parameters/key-query"
         - $ref: "#/components/parameters/keyBase64-query"
@@ -9130,7 +9178,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, as server-sent events
-      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9150,6 +9198,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
+        - $ref: "#/components/parameters/until-query"
         - $ref: "#/components/parameters/partition-query"
         - $ref: "#/components/parameters/key-query"
         - $ref: "#/components/parameters/keyBase64-query"
@@ -9160,7 +9209,7 @@ paths:
         - $ref: "#/components/parameters/ticket-query"
         - schema:
             type: string
-            maxLength: 8192
+            maxLength: 16400
             description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           required: false
           description: Last-Event-ID for EventSource polyfills. The header takes precedence.
@@ -9182,6 +9231,8 @@ paths:
             text/event-stream:
               schema:
                 type: string
+        "204":
+          description: The last event was `end`. This status stops an EventSource.
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -9195,7 +9246,7 @@ paths:
       tags:
         - records
       summary: "Subscribe over WebSocket: each text frame is one record as JSON"
-      description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+      description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. At `until`, or after the last record of a closed topic, the socket closes with code 1000 and an `EndReason`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9220,6 +9271,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
+        - $ref: "#/components/parameters/until-query"
         - $ref: "#/components/parameters/partition-query"
         - $ref: "#/components/parameters/key-query"
         - $ref: "#/components/parameters/keyBase64-query"

@@ -506,7 +506,7 @@ components:
           description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
         closed:
           type: boolean
-          description: A closed topic takes no more records.
+          description: A closed topic takes no more records, and its readers end after the last one.
       required:
         - retentionMs
         - retentionFrom

@@ -138,7 +138,7 @@ async function revokeOnce(
   endMs = answeredAtMs + AFTERWARDS_MS
   await Promise.all([...load, bystander])
   // The log shows what was accepted, also if the receipt never reached the client.
-  await readLines(admin, 'stream?follow=false&consistency=linearizable', (line) =>
+  await readLines(admin, 'stream?until=latest&consistency=linearizable', (line) =>
     sentIn(line).forEach(({ by, atMs }) => note(by, atMs)),
   )
   const relative = new Map([...latest].map(([name, atMs]) => [name, atMs - answeredAtMs]))

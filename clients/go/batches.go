@@ -3,6 +3,7 @@ package synod
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"time"
 )
@@ -19,6 +20,8 @@ type Batch struct {
 type BatchOptions struct {
 	// From: "earliest" (also if empty), "latest", "-10", "2026-01-31T12:00:00Z", "0@17,1@12".
 	From string
+	// Until is where to end (exclusive), in the forms of From. A pattern has no end.
+	Until string
 	// Cursor is that of a Batch or Page to resume after. It takes precedence over From.
 	Cursor string
 	// Partitions are the only ones to read, if given.
@@ -34,11 +37,11 @@ type BatchOptions struct {
 // (see Subscription, or that of the context) is the last thing it yields. Leaving the loop closes the connection.
 func (c *Client) SubscribeBatches(ctx context.Context, topic string, options BatchOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		feed := options.feed(c.brokers, topic, defaultCredit.Bytes)
+		feed := options.feed(c.brokers, topic, defaultCredit.Bytes).ending()
 		defer feed.close()
 		for {
 			batch, err := nextBatch(ctx, feed, options.Wait)
-			if !yield(batch, err) || err != nil {
+			if errors.Is(err, ErrEnd) || !yield(batch, err) || err != nil {
 				return
 			}
 		}
@@ -48,7 +51,7 @@ func (c *Client) SubscribeBatches(ctx context.Context, topic string, options Bat
 func (o BatchOptions) feed(brokers *brokers, topic string, bytes int) *feed {
 	// Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch.
 	return newFeed(brokers, topic, SubscribeOptions{
-		From: o.From, Cursor: o.Cursor, Partitions: o.Partitions, Selection: o.Selection,
+		From: o.From, Until: o.Until, Cursor: o.Cursor, Partitions: o.Partitions, Selection: o.Selection,
 		Credit: Credit{Records: cmp.Or(o.Limit, 500), Bytes: bytes},
 	})
 }

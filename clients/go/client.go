@@ -222,6 +222,8 @@ func (c *Client) ReadBytes(
 type PageOptions struct {
 	// From is where to begin, the earliest record if empty.
 	From string
+	// Until is where to end (exclusive), in the forms of From. For the next page, pass the Until of this one.
+	Until string
 	// Cursor continues after the page that returned this cursor.
 	Cursor string
 	// Selection and NewestFirst are not part of a cursor: repeat them for each page.
@@ -242,7 +244,7 @@ func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions
 		options.From = "cursor:" + options.Cursor
 	}
 	params := &generated.ReadTopicParams{
-		From: given(options.From), ReadAfter: placesOf(options.ReadAfter),
+		From: given(options.From), Until: given(options.Until), ReadAfter: placesOf(options.ReadAfter),
 	}
 	if limit := int64(options.Limit); limit != 0 {
 		params.Limit = &limit

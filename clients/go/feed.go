@@ -37,8 +37,15 @@ func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
 	maps.Copy(positions, options.Positions)
 	return &feed{connector: connector{brokers: brokers}, positions: positions, subscribe: subscribeFrame{
 		Type: "subscribe", ID: subscriptionID, SID: subscriptionID,
-		Topic: topic, Partitions: options.Partitions, From: startOf(options), Selection: options.Selection, Credit: &credit,
+		Topic: topic, Partitions: options.Partitions, From: startOf(options), Until: options.Until,
+		Selection: options.Selection, Credit: &credit,
 	}}
+}
+
+// ending makes the feed fail with ErrEnd when the broker has sent everything.
+func (f *feed) ending() *feed {
+	f.subscribe.canEnd = true
+	return f
 }
 
 // next returns the records of the next frame, reconnecting as needed.
@@ -128,7 +135,7 @@ func (f *feed) take(frame *serverFrame) []sizedRecord {
 	}
 	// "latest" or a time is resolved once, so that it means the same after every reconnect.
 	if f.cursor == "" {
-		f.cursor = frame.Cursor
+		f.cursor, f.subscribe.Until = frame.Cursor, frame.Until
 		for _, place := range frame.Positions {
 			f.positions[place.Partition] = place.NextOffset
 		}

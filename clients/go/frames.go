@@ -23,6 +23,7 @@ type serverFrame struct {
 	Member    string             `json:"member"`
 	GroupID   string             `json:"groupId"`
 	Cursor    string             `json:"cursor"`
+	Until     string             `json:"until"`
 	Positions []position         `json:"positions"`
 	Problem   *generated.Problem `json:"problem"`
 	Lost      lostRecords        `json:"lost"`

@@ -25,6 +25,9 @@ const (
 func (c *Client) SubscribePattern(ctx context.Context, pattern string, options BatchOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		cursors, err := cursorsIn(pattern, options.Cursor)
+		if options.Until != "" {
+			err = errors.New("a pattern has no end, so it takes no Until")
+		}
 		if err != nil {
 			yield(Batch{}, err)
 			return

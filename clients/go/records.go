@@ -284,6 +284,10 @@ type Page struct {
 	Cursor string `json:"cursor"`
 	// UpToDate: there was nothing more to read. Otherwise continue at the cursor, even if this page is empty.
 	UpToDate bool `json:"upToDate"`
+	// End is "until" or "closed" if no later page has a record, and otherwise empty.
+	End string `json:"end"`
+	// Until is that of the request as a fixed position, for the next page.
+	Until string `json:"until"`
 }
 
 // placesOf builds the Read-After header, which makes a read at any broker see these writes.

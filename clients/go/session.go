@@ -40,12 +40,15 @@ type subscribeFrame struct {
 	Topic      string    `json:"topic,omitempty"`
 	Partitions []int     `json:"partitions,omitempty"`
 	From       string    `json:"from,omitempty"`
+	Until      string    `json:"until,omitempty"`
 	Cursor     string    `json:"cursor,omitempty"`
 	Selection  Selection `json:"selection,omitzero"`
 	// Credit is nil for a watch.
 	Credit *Credit       `json:"credit,omitempty"`
 	Group  *sessionGroup `json:"group,omitempty"`
 	watchFields
+	// canEnd is false for tables and patterns, which wait for a closed topic to be reopened.
+	canEnd bool
 }
 
 type watchFields struct {
@@ -117,7 +120,7 @@ func (s *session) run(broker *url.URL, subscribe subscribeFrame) error {
 	if err := s.send(subscribe); err != nil {
 		return err
 	}
-	return s.read(subscribe.Group != nil)
+	return s.read(subscribe.Group != nil, subscribe.canEnd)
 }
 
 // dial fails with a *Problem if the handshake is rejected, and with a *NoResponse if there is no response.
@@ -194,7 +197,7 @@ func (s *session) send(frame any) error {
 	return nil
 }
 
-func (s *session) read(isGroup bool) error {
+func (s *session) read(isGroup, canEnd bool) error {
 	for {
 		frame, err := s.readFrame()
 		if err == nil {
@@ -202,6 +205,9 @@ func (s *session) read(isGroup bool) error {
 		}
 		if err != nil {
 			return err
+		}
+		if canEnd && frame.Type == "complete" {
+			return ErrEnd
 		}
 		if !isGroup && frame.Type == "reset" {
 			return trimmed(frame.Lost.count)

@@ -3,6 +3,7 @@ package synod
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -16,27 +17,21 @@ import (
 type StreamOptions struct {
 	// From is where to begin, the earliest record if empty.
 	From string
+	// Until is where to end (exclusive), in the forms of From; "latest" if empty.
+	Until string
 	// Partition is the only one to read, if given.
 	Partition *int
 	Selection Selection
-	// Follow keeps the stream open for new records.
-	Follow bool
 	// ReadAfter lists receipts of writes that the read must see, at any broker.
 	ReadAfter []Receipt
 }
 
-// Stream iterates over the existing records, and with Follow also new ones, over one HTTP connection with backpressure.
+// Stream iterates over the existing records over one HTTP connection with backpressure.
 // Unlike Subscribe, it does not reconnect (*NoResponse). An error ends the iteration. The context's deadline applies to
 // the whole stream.
 func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions) iter.Seq2[Record, error] {
-	from, follow := options.From, generated.StreamTopicParamsFollow("false")
-	if from == "" {
-		from = "earliest"
-	}
-	if options.Follow {
-		follow = "true"
-	}
-	params := &generated.StreamTopicParams{From: &from, Follow: &follow, ReadAfter: placesOf(options.ReadAfter)}
+	from, until := cmp.Or(options.From, "earliest"), cmp.Or(options.Until, "latest")
+	params := &generated.StreamTopicParams{From: &from, Until: &until, ReadAfter: placesOf(options.ReadAfter)}
 	if options.Partition != nil {
 		partition := int64(*options.Partition)
 		params.Partition = &partition
@@ -52,9 +47,6 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 		for {
 			record, err := nextLine(lines)
 			if err == io.EOF {
-				if options.Follow {
-					yield(Record{}, &NoResponse{Detail: "The stream was closed while following the topic.", WasSent: true})
-				}
 				return
 			}
 			if !yield(record, err) || err != nil {
@@ -64,18 +56,18 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 	}
 }
 
-// nextLine fails with io.EOF at an orderly end.
+// nextLine fails with io.EOF at the line that ends a complete stream.
 func nextLine(lines *bufio.Reader) (Record, error) {
 	for {
 		line, err := lines.ReadBytes('\n')
-		if err == io.EOF && len(line) == 0 {
-			return Record{}, io.EOF
-		}
 		if err == io.EOF {
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
 			return Record{}, &NoResponse{Detail: "The stream broke.", WasSent: true, Cause: err}
+		}
+		if bytes.HasPrefix(line, []byte(`{"end":`)) {
+			return Record{}, io.EOF
 		}
 		if line = bytes.TrimSpace(line); len(line) > 0 {
 			return recordOfLine(line)

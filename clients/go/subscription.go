@@ -2,9 +2,13 @@ package synod
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"maps"
 )
+
+// ErrEnd is what Subscription.Next returns at Until, or after the last record of a closed topic. Iterators just end.
+var ErrEnd = errors.New("the subscription is complete")
 
 var defaultCredit = Credit{Records: 2_000, Bytes: 2 << 20}
 
@@ -15,6 +19,8 @@ const creditRecordsMax = 1 << 16
 type SubscribeOptions struct {
 	// From: "earliest" (also if empty), "latest", "-10", "2026-01-31T12:00:00Z".
 	From string
+	// Until is where to end (exclusive), in the forms of From. It is resolved once, when the subscription opens.
+	Until string
 	// Positions resumes at the next offsets of an earlier Subscription. It takes precedence over From.
 	Positions map[int]int64
 	// Cursor is that of a Batch or Page to resume after. It takes precedence over From and Positions.
@@ -38,7 +44,7 @@ type Subscription struct {
 
 // Subscribe follows a topic. It connects when the first record is requested.
 func (c *Client) Subscribe(topic string, options SubscribeOptions) *Subscription {
-	return &Subscription{feed: newFeed(c.brokers, topic, options)}
+	return &Subscription{feed: newFeed(c.brokers, topic, options).ending()}
 }
 
 // Positions returns the next offset of each partition. Subscribe with these positions to resume later.
@@ -46,13 +52,13 @@ func (s *Subscription) Positions() map[int]int64 {
 	return maps.Clone(s.feed.positions)
 }
 
-// Records iterates until the loop is left, the context ends or an error is yielded. Then it closes the subscription.
+// Records iterates until the end (see ErrEnd), the end of the context, or an error. Then it closes the subscription.
 func (s *Subscription) Records(ctx context.Context) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		defer s.Close()
 		for {
 			record, err := s.Next(ctx)
-			if !yield(record, err) || err != nil {
+			if errors.Is(err, ErrEnd) || !yield(record, err) || err != nil {
 				return
 			}
 		}

@@ -30,6 +30,8 @@ export function NoRows({
   if (isLive && !isSearch(query) && phase !== 'paused')
     return isRestoring ? (
       <Empty title="No records have been restored yet" />
+    ) : snapshot.isComplete ? (
+      <Empty title="There are no records, and the topic is closed" />
     ) : (
       <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
     )
@@ -60,7 +62,7 @@ export function NoRows({
           A range uses the time at which records were stored. A producer can give a record another time.
         </p>
       )}
-      {isLive && <p class="muted">New records appear here if they match.</p>}
+      {isLive && !snapshot.isComplete && <p class="muted">New records appear here if they match.</p>}
       <div class="row">
         {key !== '' && (
           <Button onClick={() => setView({ key: undefined, filter: `${filter} ${prefixTerm(key)}`.trim() })}>

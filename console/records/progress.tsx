@@ -18,12 +18,13 @@ export function Progress({ tail, older }: { tail: TailControl; older: number }) 
   // The progress bar's value, if known. A search by key alone uses the index, so its scanned count does not show how much remains.
   const done =
     history === undefined ? received : query.filter === '' || query.hasGaps ? undefined : history.scanned
+  const counts = isLive ? liveText(snapshot, query, older) : readText(snapshot, query, isScan)
+  const notes: string[] = []
+  if (isRecent && older > 0) notes.push(`${plural(older, 'older record is', 'older records are')} not listed`)
+  if (snapshot.isComplete && phase === 'following') notes.push('The topic is closed, so no more will come')
   return (
     <div class="records-progress small muted">
-      <p class="grow">
-        {isLive ? liveText(snapshot, query, older) : readText(snapshot, query, isScan)}
-        {isRecent && older > 0 && `. ${plural(older, 'older record is', 'older records are')} not listed.`}
-      </p>
+      <p class="grow">{notes.length === 0 ? counts : `${[counts, ...notes].join('. ')}.`}</p>
       {(isRecent && received > 0) || isFull ? (
         <Button look="small plain" onClick={() => setView({ from: 'earliest' })}>
           {isScan ? 'Search' : 'Read'} from the start
@@ -85,6 +86,6 @@ function readText(snapshot: Snapshot, query: TailQuery, isScan: boolean): string
   if (dropped > 0) parts.push(`${countText(dropped + 1)} to ${countText(dropped + length)} are listed`)
   else if (isScan && found < matched && phase === 'paused')
     parts.push(`the first ${countText(found)} are listed`)
-  if (phase === 'following') parts.push('waiting for new ones')
+  if (phase === 'following' && !snapshot.isComplete) parts.push('waiting for new ones')
   return parts.join(', ')
 }

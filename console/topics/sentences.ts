@@ -34,7 +34,8 @@ export function whyUnused(name: keyof TopicConfig, config: TopicConfig): string 
 
 /** What a change would destroy or stop, if anything. */
 export function warningOf(before: TopicConfig, after: TopicConfig): string | undefined {
-  if (after.closed && !before.closed) return 'Producers will get the error topic-closed. Reads continue.'
+  if (after.closed && !before.closed)
+    return 'Producers will get the error topic-closed. Reads end after the last record.'
   const sentences = [
     before.origin !== null &&
       after.origin === null &&

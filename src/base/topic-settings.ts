@@ -174,7 +174,11 @@ export const TOPIC_SETTINGS = {
     nullMeans: 'none',
     doc: 'What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one.',
   },
-  closed: { kind: 'flag', default: false, doc: 'A closed topic takes no more records.' },
+  closed: {
+    kind: 'flag',
+    default: false,
+    doc: 'A closed topic takes no more records, and its readers end after the last one.',
+  },
 } as const satisfies Record<string, TopicSetting>
 
 export type TopicConfig = ConfigOf<typeof TOPIC_SETTINGS>

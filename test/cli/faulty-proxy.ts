@@ -4,7 +4,9 @@ import {
   type IncomingMessage,
   type ServerResponse,
 } from 'node:http'
+import { connect } from 'node:net'
 import { createInterface } from 'node:readline'
+import type { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
 import { startHttpServer } from '../support/http-server.ts'
@@ -76,11 +78,26 @@ export async function startFaultyProxy(t: TestContext, brokerUrl: string): Promi
     upstream.on('error', () => response.destroy()).end(bytes)
   }
   const { server, url } = await startHttpServer(t, (request, response) => void handle(request, response))
+  // WebSockets pass without faults, until `breakConnections`.
+  const sockets: Duplex[] = []
+  server.on('upgrade', ({ url: path, headers }, socket) => {
+    const { hostname, port } = new URL(brokerUrl)
+    const upstream = connect(Number(port), hostname)
+    const fields = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`)
+    upstream.write(`GET ${path} HTTP/1.1\r\n${fields.join('')}\r\n`)
+    socket.pipe(upstream).pipe(socket)
+    for (const each of [socket, upstream]) sockets.push(each.on('error', () => undefined))
+  })
+  const breakConnections = (): void => {
+    server.closeAllConnections()
+    for (const socket of sockets.splice(0)) socket.destroy()
+  }
+  t.after(breakConnections)
   const proxy: FaultyProxy = {
     url,
     requests: [],
     fault: () => {},
-    breakConnections: () => server.closeAllConnections(),
+    breakConnections,
   }
   return proxy
 }

@@ -40,7 +40,7 @@ export async function startTopicBroker(t: TestContext) {
       direct,
       recreate: () => direct(`topic delete ${name} --yes`).then(create),
       /** As `synod tail` prints them, sorted. */
-      stored: async () => (await direct(`tail ${name} --no-follow`)).split('\n').filter(Boolean).sort(),
+      stored: async () => (await direct(`tail ${name} --until latest`)).split('\n').filter(Boolean).sort(),
     }
   }
 }

@@ -5,10 +5,13 @@ import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { startFaultyProxy } from '../cli/faulty-proxy.ts'
 import { snippetsOf } from '../docs/snippets.ts'
 import { MAIN, startDev } from '../support/dev-cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { startHttpServer } from '../support/http-server.ts'
 import { tempDir } from '../support/temp-dir.ts'
+import { startBrowser, WITH_BROWSER } from '../system/browser/support/browser.ts'
 
 const PYTHON = resolve('clients/python/.cache/venv/bin/python')
 const PATIENCE = { timeoutMs: 60_000 }
@@ -82,6 +85,31 @@ test('docs/recipes.md', async (t) => {
   await t.test('a job catches up and exits', async () => {
     assert.equal(await python('count.py').ended, '90006 sales\n')
   })
+
+  await t.test(
+    'a page gets each token once across a broken connection, and then stops',
+    WITH_BROWSER,
+    async (t) => {
+      const proxy = await startFaultyProxy(t, cluster.brokers()[1]!.url)
+      const [html] = snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['html'])
+      const site = await startHttpServer(t, (_, response) =>
+        response
+          .setHeader('Content-Type', 'text/html')
+          .end(html!.code.replace('http://localhost:8080', proxy.url)),
+      )
+      const page = await (await startBrowser(t)).newPage()
+      await page.goto(site.url)
+      const writer = python('answer.py')
+      writer.child.stdin.write('one\ntwo\n')
+      await page.locator('#answer:not(.complete)', { hasText: 'two' }).waitFor()
+      const stopped = page.waitForResponse((response) => response.status() === 204)
+      proxy.breakConnections()
+      writer.child.stdin.end('three\n')
+      assert.equal(await writer.ended, '')
+      assert.equal(await page.locator('#answer.complete').textContent(), 'one\ntwo\nthree\n')
+      await stopped
+    },
+  )
 })
 
 const MORE_TESTS = `

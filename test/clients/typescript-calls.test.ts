@@ -41,7 +41,7 @@ async function textsOf(records: AsyncIterable<SynodRecord>, into: string[] = [])
 test('a stream is cut into records however its bytes arrive', async () => {
   const wanted = ['é\u2028\u0085', '', '✓'.repeat(100)]
   const bytes = new TextEncoder().encode(
-    wanted.map((text, index) => `${JSON.stringify(record(index, text))}\n`).join(''),
+    wanted.map((text, index) => `${JSON.stringify(record(index, text))}\n`).join('') + '{"end":"until"}\n',
   )
   for (const size of [1, 7, 1_000]) {
     const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
@@ -64,9 +64,9 @@ test('a stream that fails yields the earlier records, then the error', async () 
   assert.deepEqual(seen, ['a', 'a'])
 })
 
-test('a stream that ends inside a line, or while following, does not look complete', async () => {
+test('a stream that ends inside a line, or without its last line, does not look complete', async () => {
   await assert.rejects(textsOf(answering([new TextEncoder().encode('{"topic":')]).stream('t')), NoResponse)
-  await assert.rejects(textsOf(answering([]).stream('t', { follow: true })), NoResponse)
+  await assert.rejects(textsOf(answering([]).stream('t')), NoResponse)
 })
 
 test('a wrong port is reported once on the console', async (t) => {
@@ -165,7 +165,7 @@ test('a stream gives the source text of each record, and is given up when it fal
   const client = createSynodClient([URL_OF_NOBODY, 'http://next'], {
     fetch: () => Promise.resolve(new Response(body)),
   })
-  const groups = client.streamLines('t', { follow: true })
+  const groups = client.streamLines('t')
   assert.deepEqual((await groups.next()).value, [{ record: JSON.parse(line), line }])
   const silence = groups.next()
   await new Promise((resolve) => setImmediate(resolve))

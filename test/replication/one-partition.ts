@@ -44,6 +44,7 @@ export class OnePartition {
         { error: ({ error }) => void failures.push(error) },
       ),
       nameOf: String,
+      topicOf: () => undefined,
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,

@@ -171,6 +171,19 @@ export class Model {
       this.#gaps.set(name, { topic, partition, from, next, atMs: performance.now() })
   }
 
+  /** A reader got the end of a closed topic at these offsets. Call it before the topic is opened again. */
+  ended(topic: string, nextOffsets: readonly number[]): void {
+    for (const entry of this.entries.values()) {
+      const isBeyond = (entry.offset ?? -1) >= (nextOffsets[entry.partition] ?? 0)
+      if (entry.topic === topic && entry.fate === 'stored' && isBeyond)
+        this.demand(
+          this.removalOf(entry) !== undefined,
+          'end',
+          `a reader got the end before ${nameOf(entry)}`,
+        )
+    }
+  }
+
   trimming(topic: string, partition: number, below: number): void {
     const place = `${topic}/${partition}`
     this.#trimmedBelow.set(place, Math.max(below, this.#trimmedBelow.get(place) ?? 0))

@@ -19,6 +19,7 @@ export const FEATURES = [
   'revocations',
   'restore',
   'copies',
+  'closing',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

@@ -202,6 +202,7 @@ export class Stage {
       if (error instanceof NoResponse) return new Failure(error)
       if (!(error instanceof SynodProblem)) throw error
       const { code, retryable } = error.problem
+      if (code === 'topic-closed' && this.has('closing')) return new Failure(error)
       if (code !== 'internal' && (retryable || code === 'outcome-unknown' || expected.includes(code)))
         return new Failure(error)
       throw new Violation('rejection', `a correct client got ${JSON.stringify(error.problem)}`)

@@ -1,5 +1,6 @@
 import type { Schemas } from 'synod-client/api'
 import type { Random } from '../support/random.ts'
+import { setClosed, startCloser } from './actors/closer.ts'
 import { startCopiers } from './actors/copiers.ts'
 import { deleteKafkaGroup, startKafka } from './actors/kafka.ts'
 import { checkNoIntruder, startOperators } from './actors/operators.ts'
@@ -90,10 +91,13 @@ export class Workload implements Run {
       this.#copy = `${stage.inputs}-copy-${++this.#copyCount}`
       await this.#put(this.#copy, { partitions: 1, config: { origin: 'the workload' } })
     }
+    // A backup may have caught the topic while it was closed.
+    if (stage.has('closing')) await setClosed(stage, false)
     await startWorkers(stage)
     startWriters(stage)
     startOperators(stage)
     if (stage.has('copies')) startCopiers(stage, this.#copy!)
+    if (stage.has('closing')) startCloser(stage)
     if (stage.has('schedules')) startSchedules(stage)
     if (stage.has('kafka-transactions') || stage.has('kafka-groups')) startKafka(stage)
     const readers = startReaders(stage)

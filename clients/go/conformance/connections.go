@@ -39,7 +39,7 @@ func wrongPort(ctx context.Context, urls []string) {
 }
 
 func brokenStream(ctx context.Context, stub *synod.Client) {
-	for topic, expected := range map[string]string{"cut": "NoResponse", "half-line": "NoResponse", "problem": "Problem"} {
+	for topic, expected := range map[string]string{"cut": "NoResponse", "half-line": "NoResponse", "no-end": "NoResponse", "problem": "Problem"} {
 		var last error
 		for _, err := range stub.Stream(ctx, topic, synod.StreamOptions{}) {
 			last = err

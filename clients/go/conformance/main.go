@@ -44,6 +44,7 @@ func main() {
 	report("schedules", func() { schedules(ctx, client) })
 	report("generated", func() { generatedAPI(ctx, client, os.Args[2]) })
 	report("table", func() { table(ctx, must(synod.New(urls))) })
+	report("ends", func() { ends(ctx, client) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})
 	report("not-found", func() { notFound(ctx, client) })

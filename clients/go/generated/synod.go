@@ -80,6 +80,24 @@ func (e BrokerState) Valid() bool {
 	}
 }
 
+// Defines values for EndReason.
+const (
+	Closed EndReason = "closed"
+	Until  EndReason = "until"
+)
+
+// Valid indicates whether the value is a known member of the EndReason enum.
+func (e EndReason) Valid() bool {
+	switch e {
+	case Closed:
+		return true
+	case Until:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for ErrorCode.
 const (
 	ErrorCodeBatchTooLarge          ErrorCode = "batch-too-large"
@@ -1862,24 +1880,6 @@ func (e ProduceRecordParamsRedirect) Valid() bool {
 	}
 }
 
-// Defines values for StreamTopicParamsFollow.
-const (
-	StreamTopicParamsFollowFalse StreamTopicParamsFollow = "false"
-	StreamTopicParamsFollowTrue  StreamTopicParamsFollow = "true"
-)
-
-// Valid indicates whether the value is a known member of the StreamTopicParamsFollow enum.
-func (e StreamTopicParamsFollow) Valid() bool {
-	switch e {
-	case StreamTopicParamsFollowFalse:
-		return true
-	case StreamTopicParamsFollowTrue:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for StreamTopicParamsConsistency.
 const (
 	StreamTopicParamsConsistencyLeader       StreamTopicParamsConsistency = "leader"
@@ -2471,6 +2471,9 @@ type CreatedApiKey struct {
 	// Secret What a caller sends as `Authorization: Bearer`. It is shown only this once.
 	Secret string `json:"secret"`
 }
+
+// EndReason The reader has got everything: all records before its `until`, or all records of a `closed` topic.
+type EndReason string
 
 // Erasure defines model for Erasure.
 type Erasure struct {
@@ -3381,6 +3384,9 @@ type Page struct {
 	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
 	Cursor string `json:"cursor"`
 
+	// End The reader has got everything: all records before its `until`, or all records of a `closed` topic.
+	End *EndReason `json:"end,omitempty"`
+
 	// HighWatermark The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
@@ -3393,6 +3399,9 @@ type Page struct {
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
+
+	// Until The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+	Until *string `json:"until,omitempty"`
 
 	// UpToDate There was nothing more to read.
 	UpToDate bool `json:"upToDate"`
@@ -4144,7 +4153,7 @@ type TopicConfig struct {
 	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup TopicConfigCleanup `json:"cleanup"`
 
-	// Closed A closed topic takes no more records.
+	// Closed A closed topic takes no more records, and its readers end after the last one.
 	Closed bool `json:"closed"`
 
 	// CompactAfterMs Compaction keeps all records that are younger than this.
@@ -4234,7 +4243,7 @@ type TopicConfigChange struct {
 	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup *TopicConfigChangeCleanup `json:"cleanup,omitempty"`
 
-	// Closed A closed topic takes no more records.
+	// Closed A closed topic takes no more records, and its readers end after the last one.
 	Closed *bool `json:"closed,omitempty"`
 
 	// CompactAfterMs Compaction keeps all records that are younger than this.
@@ -4333,11 +4342,17 @@ type TopicList struct {
 // TopicPage defines model for TopicPage.
 type TopicPage struct {
 	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
-	Cursor  string         `json:"cursor"`
+	Cursor string `json:"cursor"`
+
+	// End The reader has got everything: all records before its `until`, or all records of a `closed` topic.
+	End     *EndReason     `json:"end,omitempty"`
 	Records []StoredRecord `json:"records"`
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
+
+	// Until The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+	Until *string `json:"until,omitempty"`
 
 	// UpToDate There was nothing more to read in any partition.
 	UpToDate bool `json:"upToDate"`
@@ -4861,6 +4876,9 @@ type TicketQuery = string
 // TopicPath The name of a topic.
 type TopicPath = string
 
+// UntilQuery The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+type UntilQuery = string
+
 // WaitQuery How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
 type WaitQuery = string
 
@@ -5027,6 +5045,9 @@ type ProduceBatchParamsRedirect string
 type FollowEventsParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
+
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Partition Read only this partition.
 	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
@@ -5283,8 +5304,8 @@ type ReadPageParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
-	Until *string `form:"until,omitempty" json:"until,omitempty"`
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadPageParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -5357,6 +5378,9 @@ type ReadRecordParamsRedirect string
 type ReadTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
+
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -5484,8 +5508,8 @@ type StreamTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Follow `false` stops at the current end of the topic, and makes `earliest` the default for `from`.
-	Follow *StreamTopicParamsFollow `form:"follow,omitempty" json:"follow,omitempty"`
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Partition Read only this partition.
 	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
@@ -5511,9 +5535,6 @@ type StreamTopicParams struct {
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 }
-
-// StreamTopicParamsFollow defines parameters for StreamTopic.
-type StreamTopicParamsFollow string
 
 // StreamTopicParamsConsistency defines parameters for StreamTopic.
 type StreamTopicParamsConsistency string
@@ -6472,7 +6493,7 @@ type ClientInterface interface {
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6670,7 +6691,7 @@ type ClientInterface interface {
 
 	// ReadPage Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 	ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6816,7 +6837,7 @@ type ClientInterface interface {
 
 	// StreamTopic Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -7864,7 +7885,7 @@ func (c *Client) EraseRecords(ctx context.Context, topic TopicPath, body EraseRe
 
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8302,7 +8323,7 @@ func (c *Client) GetOffsets(ctx context.Context, topic TopicPath, partition Part
 
 // ReadPage Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 func (c *Client) ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8628,7 +8649,7 @@ func (c *Client) RunSchedule(ctx context.Context, topic TopicPath, schedule Sche
 
 // StreamTopic Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -10834,6 +10855,18 @@ func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEvents
 
 		}
 
+		if params.Until != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -12961,6 +12994,18 @@ func NewReadTopicRequest(server string, topic TopicPath, params *ReadTopicParams
 
 		}
 
+		if params.Until != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistency != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -13738,9 +13783,9 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 
 		}
 
-		if params.Follow != nil {
+		if params.Until != nil {
 
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "follow", *params.Follow, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -15495,7 +15540,7 @@ type ClientWithResponsesInterface interface {
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15711,7 +15756,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadPageWithResponse Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15873,7 +15918,7 @@ type ClientWithResponsesInterface interface {
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -21182,7 +21227,7 @@ func (c *ClientWithResponses) EraseRecordsWithResponse(ctx context.Context, topi
 
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21542,7 +21587,7 @@ func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic 
 
 // ReadPageWithResponse Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21812,7 +21857,7 @@ func (c *ClientWithResponses) RunScheduleWithResponse(ctx context.Context, topic
 
 // StreamTopicWithResponse Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -23623,6 +23668,9 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 	}
 
 	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
 	case rsp.StatusCode == 307:
 		break // No content-type
 

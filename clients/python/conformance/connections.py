@@ -31,7 +31,8 @@ async def wrong_port(urls: list[str]) -> None:
 
 async def broken_stream(stub_url: str) -> None:
     async with SynodClient(stub_url) as stub:
-        for topic, error in [("cut", NoResponse), ("half-line", NoResponse), ("problem", SynodProblem)]:
+        for topic in ("cut", "half-line", "no-end", "problem"):
+            error = SynodProblem if topic == "problem" else NoResponse
             with expect.assertRaises(error):
                 async for record in stub.stream(topic):
                     same(record.offset, 0)

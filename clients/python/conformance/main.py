@@ -6,6 +6,7 @@ import sys
 from binary_keys import binary_keys
 from breaks import resume
 from connections import broken_stream, large_frame, wrong_port
+from ends import ends
 from errors import conflict, not_found, too_large, unavailable
 from generated_api import generated
 from hard_json import hard_json
@@ -37,6 +38,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("schedules", lambda: schedules(client))
         await report("generated", lambda: generated(client, urls[0], stub_url))
         await report("table", lambda: table(urls))
+        await report("ends", lambda: ends(client))
         await report("resume", lambda: resume(client))
         await ask("start-all")
         await report("not-found", lambda: not_found(client))

@@ -107,5 +107,5 @@ class BrokersTest(IsolatedAsyncioTestCase):
 
 
 async def _read(client: SynodClient) -> None:
-    async for _ in client.stream("t", follow=True):
+    async for _ in client.stream("t"):
         pass

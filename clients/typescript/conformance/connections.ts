@@ -44,6 +44,7 @@ async function brokenStream(stub: SynodClient): Promise<void> {
   }
   await assert.rejects(read('cut'), /NoResponse/)
   await assert.rejects(read('half-line'), /NoResponse/)
+  await assert.rejects(read('no-end'), /NoResponse/)
   // fetch discards unread data when the connection breaks, so the problem line may be lost.
   await assert.rejects(read('problem'), /no-leader|NoResponse/)
 }

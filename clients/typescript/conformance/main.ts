@@ -2,6 +2,7 @@
 import { binaryKeys } from './binary-keys.ts'
 import { breakCases } from './breaks.ts'
 import { connectionCases } from './connections.ts'
+import { ends } from './ends.ts'
 import { errorCases } from './errors.ts'
 import { generated } from './generated.ts'
 import { hardJson } from './hard-json.ts'
@@ -23,6 +24,7 @@ await report('traces', () => traces(urls))
 await report('schedules', () => schedules(urls))
 await report('generated', () => generated(urls, stubUrl))
 await report('table', () => table(urls))
+await report('ends', () => ends(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)

@@ -82,8 +82,8 @@ export { inTraceOf } from './trace.ts'
 export type { TransactionRecord } from './transact.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'credit'>
-export type SubscribeOptions = Omit<EachRecordOptions, 'access' | 'sockets'>
+export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'isEndless' | 'credit'>
+export type SubscribeOptions = Omit<EachRecordOptions, 'access' | 'sockets' | 'isEndless'>
 
 /** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. An unknown option is a TypeError. */
 export interface SynodClient {
@@ -137,13 +137,14 @@ export interface SynodClient {
   readBytes(topic: string, partition: number, offset: number, options?: ReadOptions): Promise<Uint8Array>
   /** Reads one page of records across all partitions of the topic. */
   readPage(topic: string, options?: PageOptions): Promise<RecordPage>
-  /** Streams the existing records, and with `follow` also new ones. Unlike `subscribe`, it does not reconnect. */
+  /** Streams the existing records over one connection. Unlike `subscribe`, it does not reconnect. */
   stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
   /** Like `stream`, but yields the records that have arrived together, each with its source text. */
   streamLines(topic: string, options?: StreamOptions): AsyncGenerator<readonly RecordLine[], void, void>
   /**
-   * Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Throws SynodProblem
-   * if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the request is invalid.
+   * Yields each record once, in order within its partition, and reconnects as needed. It ends at `until`, or after the last record of a
+   * closed topic. Throws SynodProblem if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the
+   * request is invalid.
    * A pattern such as `orders-*` follows all matching topics as they come and go, and reads new ones from their beginning.
    */
   subscribe(
@@ -223,7 +224,8 @@ export function createSynodClient(
       checked(more, OPTIONS.table)
       // Throw now if there is no WebSocket implementation, because the table subscribes only after this call has returned.
       webSocketOf(options)
-      const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
+      const subscribe = (start: object) =>
+        subscribeRecords(linked(topic, { ...start, isEndless: true }), reachability)
       return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
     },
     transact: async (records, more = {}) => transact(brokers, records, more),
@@ -321,10 +323,10 @@ function readingCalls(
     const {
       from = 'earliest',
       partition,
-      follow = false,
+      until = 'latest',
       timeoutMs = CALL_MS,
     } = checked(more, OPTIONS.stream)
-    const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow, ...selectionFields(more) })}`
+    const path = `${pathOf(topic)}/stream${queryOf({ from, until, partition, ...selectionFields(more) })}`
     return streamLines(brokers, { ...more, path, headers: readHeaders(more), timeoutMs })
   }
   return {
@@ -335,10 +337,10 @@ function readingCalls(
       return new Uint8Array(await response.arrayBuffer())
     },
     async readPage(topic, more = {}) {
-      const { cursor, limit, order, waitMs } = checked(more, OPTIONS.readPage)
+      const { cursor, until, limit, order, waitMs } = checked(more, OPTIONS.readPage)
       const from = cursor === undefined ? more.from : `cursor:${cursor}`
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
-      const path = `${pathOf(topic)}/records${queryOf({ from, limit, order, wait, ...selectionFields(more) })}`
+      const path = `${pathOf(topic)}/records${queryOf({ from, until, limit, order, wait, ...selectionFields(more) })}`
       return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
     },
     stream: (topic, more = {}) => streamRecords(lines(topic, more), more.signal),

@@ -11,6 +11,10 @@ export interface FeedOptions extends ConnectorOptions, Selection {
    * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
    */
   readonly from?: string | Readonly<Record<number, number>> | undefined
+  /** Where to end (exclusive), in the text forms of `from`. It is resolved once, when the subscription opens. Not for a pattern. */
+  readonly until?: string | undefined
+  /** Waits for a closed topic to be reopened, as tables and patterns do. */
+  readonly isEndless?: boolean | undefined
   /** The cursor of a batch or page to resume after. Takes precedence over `from`. */
   readonly cursor?: string | undefined
   /** Read only this partition. */
@@ -34,23 +38,25 @@ export class Feed {
   readonly #next = new Map<number, number>()
   /** The position after the last frame returned; the next session starts here. */
   #cursor: string | undefined
+  #until: string | undefined
   #session: Session | undefined
 
   constructor(options: FeedOptions, credit: Credit, reachability: Reachability) {
     this.#options = options
+    this.#until = options.until
     this.#credit = credit
     this.#reachability = reachability
     this.#connector = new Connector(options, reachability)
     options.signal?.addEventListener('abort', this.#onAbort)
   }
 
-  /** The next frame, over as many sessions as it takes; undefined when the signal has aborted. */
+  /** The next frame, over as many sessions as it takes; undefined at the end, or when the signal has aborted. */
   async next(): Promise<RecordsFrame | undefined> {
     for (;;) {
       if (this.#isAborted()) return undefined
       this.#session ??= this.#open()
       const frame = await this.#session.next(this.#options.silenceMs ?? SILENCE_MS)
-      if (this.#isAborted()) return undefined
+      if (frame === undefined || this.#isAborted()) return undefined
       if (!('kind' in frame)) return this.#accept(frame)
       this.#session = undefined
       await this.#connector.recover(frame)
@@ -101,10 +107,12 @@ export class Feed {
       topic,
       ...(partition === undefined ? {} : { partitions: [partition] }),
       ...(this.#cursor === undefined ? { from: this.#from() } : { cursor: this.#cursor }),
+      until: this.#until,
       selection: frameSelection(this.#options),
       credit: this.#credit,
     }
     return new Session(this.#connector, start, (frame) => {
+      if (frame.type === 'complete' && this.#options.isEndless !== true) this.#session?.complete()
       if (frame.type !== 'subscribed') return
       this.#reachability.reached()
       this.#begin(frame)
@@ -112,10 +120,11 @@ export class Feed {
     })
   }
 
-  /** Stores the first session's start position, so that "latest" or a time is not resolved again after a reconnect. */
-  #begin({ cursor, positions }: Extract<ServerFrame, { type: 'subscribed' }>): void {
+  /** Stores the first session's start and end, so that "latest" or a time is not resolved again after a reconnect. */
+  #begin({ cursor, until, positions }: Extract<ServerFrame, { type: 'subscribed' }>): void {
     if (this.#cursor !== undefined) return
     this.#cursor = cursor
+    this.#until = until
     for (const { partition, nextOffset } of positions) this.#next.set(partition, nextOffset)
   }
 

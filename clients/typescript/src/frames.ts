@@ -109,6 +109,7 @@ export type ServerFrame =
   | {
       readonly type: 'subscribed'
       readonly cursor: string
+      readonly until?: string
       readonly positions: readonly { readonly partition: number; readonly nextOffset: number }[]
       readonly mode?: GroupMode
       readonly member?: string
@@ -136,7 +137,7 @@ export type ServerFrame =
     }
   | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly id?: string; readonly sid?: string; readonly problem: Problem }
-  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'end' }
+  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'complete' | 'end' }
 
 const LENGTH_BYTES = 4
 /** The most bytes passed as arguments to one `String.fromCharCode` call. Too many would overflow the stack. */

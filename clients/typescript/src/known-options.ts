@@ -8,6 +8,7 @@ const SELECTION = ['key', 'keyPrefix', 'filter'] as const
 const FEED = [
   ...SELECTION,
   'from',
+  'until',
   'cursor',
   'partition',
   'credit',
@@ -25,8 +26,8 @@ export const OPTIONS = {
   transact: ['done', 'idempotencyKey', ...CALL],
   ingest: ['loadId', ...CALL],
   readBytes: READ,
-  readPage: [...SELECTION, 'order', 'from', 'cursor', 'limit', 'waitMs', ...READ],
-  stream: [...SELECTION, 'from', 'partition', 'follow', 'onOpen', ...READ],
+  readPage: [...SELECTION, 'order', 'from', 'until', 'cursor', 'limit', 'waitMs', ...READ],
+  stream: [...SELECTION, 'from', 'until', 'partition', ...READ],
   subscribe: FEED,
   subscribeAlone: [
     'urls',

@@ -91,6 +91,8 @@ export interface PageOptions extends ReadOptions, Selection {
   readonly order?: 'oldest' | 'newest' | undefined
   /** Where to begin; the earliest record if neither this nor a cursor is given. */
   readonly from?: string | undefined
+  /** Where to end (exclusive), in the forms of `from`. For the next page, pass the `until` of this one. */
+  readonly until?: string | undefined
   /** Continues after the page that returned this cursor. */
   readonly cursor?: string | undefined
   /** The most records in the page, up to 1,000. Default: 100. */
@@ -103,10 +105,8 @@ export interface StreamOptions extends ReadOptions, Selection {
   /** Where to begin. Default: the earliest record. */
   readonly from?: string | undefined
   readonly partition?: number | undefined
-  /** Keeps the stream open for new records. Default: false. */
-  readonly follow?: boolean | undefined
-  /** Awaited when a broker has accepted the request, before the first record. If it throws, the stream ends with that error. */
-  readonly onOpen?: (() => unknown) | undefined
+  /** Where to end (exclusive), in the forms of `from`. Default: 'latest'. */
+  readonly until?: string | undefined
 }
 
 export interface TokenSpec {

@@ -51,6 +51,7 @@ async function* eachBatchOfPattern(
   options: EachBatchOptions,
   reachability: Reachability,
 ): AsyncGenerator<RecordBatch, void, void> {
+  if (options.until !== undefined) throw new TypeError('A pattern has no end, so it takes no `until`.')
   const stop = new AbortController()
   const abort = (): void => stop.abort()
   if (options.signal?.aborted === true) return
@@ -146,7 +147,7 @@ class PatternFollower {
       this.#signal.addEventListener('abort', close)
       const end = await session.next(silenceMs)
       this.#signal.removeEventListener('abort', close)
-      if ('kind' in end && !this.#signal.aborted) await connector.recover(end)
+      if (end !== undefined && 'kind' in end && !this.#signal.aborted) await connector.recover(end)
     }
   }
 
@@ -178,7 +179,7 @@ class PatternFollower {
       const from = this.#starting.has(topic) ? this.#options.from : 'earliest'
       const options = { ...this.#options, topic, from, cursor: this.#cursors.get(topic), onOpen, signal }
       try {
-        for await (const batch of eachBatch(options, this.#reachability))
+        for await (const batch of eachBatch({ ...options, isEndless: true }, this.#reachability))
           await new Promise<void>((take) => {
             this.#waiting.push({ topic, batch, take })
             this.#wake()

@@ -80,6 +80,10 @@ export interface RecordPage {
   readonly cursor: string
   /** There was nothing more to read. Otherwise continue at the cursor, even if this page is empty. */
   readonly upToDate: boolean
+  /** No later page has a record: the read has reached its `until`, or the last record of a closed topic. */
+  readonly end?: 'until' | 'closed'
+  /** The request's `until` as a fixed position, for the next page. */
+  readonly until?: string
   /** With a selection: how many records the broker looked at. */
   readonly scanned?: number
 }

@@ -13,6 +13,7 @@ export class Session {
   /** A frame has arrived since `next` last checked. */
   #isAlive = false
   #hasAsked = false
+  #isComplete = false
   #takenRecords = 0
   #takenBytes = 0
   #end: SessionEnd | undefined
@@ -35,12 +36,14 @@ export class Session {
   }
 
   /**
-   * Returns the next frame of records, or, after all buffered frames, why the session ended. Browsers expose neither
+   * Returns the next frame of records, or, after all buffered frames, why the session ended (undefined after `complete`).
+   * Browsers expose neither
    * pings nor dead connections. So this pings the broker after `silenceMs` without a frame, and gives up after twice
    * that time.
    */
-  async next(silenceMs: number): Promise<RecordsFrame | SessionEnd> {
+  async next(silenceMs: number): Promise<RecordsFrame | SessionEnd | undefined> {
     for (;;) {
+      if (this.#isComplete) return this.#frames.shift()
       const frame = this.#frames.shift() ?? this.#end
       if (frame !== undefined) return frame
       this.#isAlive = false
@@ -53,9 +56,19 @@ export class Session {
   /** The next frame of records, or undefined if none arrives within `timeoutMs` or the session has ended. */
   async poll(timeoutMs: number): Promise<RecordsFrame | undefined> {
     const deadlineMs = performance.now() + timeoutMs
-    while (this.#frames.length === 0 && this.#end === undefined && performance.now() < deadlineMs)
+    while (
+      this.#frames.length === 0 &&
+      this.#end === undefined &&
+      !this.#isComplete &&
+      performance.now() < deadlineMs
+    )
       await this.#somethingComes(deadlineMs - performance.now())
     return this.#frames.shift()
+  }
+
+  /** No more records follow those that are buffered. */
+  complete(): void {
+    this.#isComplete = true
   }
 
   /** Allows the broker to send this much more. */

@@ -1,10 +1,9 @@
 import type { BrokerRequest, Brokers } from './brokers.ts'
-import type { StreamOptions } from './options.ts'
 import { isProblem, NoResponse, SynodProblem } from './problem.ts'
 import type { RecordLine, SynodRecord } from './records.ts'
 
 /** The timeouts apply until the stream starts. `signal` also ends the iteration. */
-type StreamRequest = Omit<BrokerRequest, 'method' | 'isRepeatable'> & Pick<StreamOptions, 'follow' | 'onOpen'>
+type StreamRequest = Omit<BrokerRequest, 'method' | 'isRepeatable'>
 
 /** A broker sends a blank line after 15 s without a record, so one that is silent this long is frozen or cut off. */
 const SILENCE_MS = 45_000
@@ -17,7 +16,7 @@ export async function* streamLines(
   brokers: Brokers,
   request: StreamRequest,
 ): AsyncGenerator<readonly RecordLine[], void, void> {
-  const { follow = false, signal } = request
+  const { signal } = request
   const response = await brokers.request({
     ...request,
     method: 'GET',
@@ -31,7 +30,7 @@ export async function* streamLines(
   const cancel = (): Promise<void> => reader.cancel().catch(() => undefined)
   const onAbort = (): void => void cancel()
   const read = async (): Promise<Uint8Array | undefined> => {
-    const timer = follow ? setTimeout(onAbort, SILENCE_MS) : undefined
+    const timer = setTimeout(onAbort, SILENCE_MS)
     try {
       return (await reader.read()).value
     } catch (cause) {
@@ -42,19 +41,19 @@ export async function* streamLines(
   }
   signal?.addEventListener('abort', onAbort)
   try {
-    await request.onOpen?.()
     for await (const lines of linesOf(read, url)) {
       if (signal?.aborted === true) return
       const parsed = lines.map((line) => ({
-        record: JSON.parse(line) as SynodRecord & { problem?: unknown },
+        record: JSON.parse(line) as SynodRecord & { problem?: unknown; end?: unknown },
         line,
       }))
-      const problem = parsed.at(-1)?.record.problem
-      if (isProblem(problem)) parsed.pop()
+      const { problem, end } = parsed.at(-1)?.record ?? {}
+      if (isProblem(problem) || end !== undefined) parsed.pop()
       if (parsed.length > 0) yield parsed
       if (isProblem(problem)) throw new SynodProblem(problem)
+      if (end !== undefined) return
     }
-    if (follow) throw new NoResponse('The stream was closed while following the topic.', { url })
+    throw new NoResponse('The stream was closed before its end.', { url })
   } catch (error) {
     if (error instanceof NoResponse) brokers.moveOn(url)
     if (signal?.aborted !== true) throw error

@@ -85,6 +85,8 @@ export interface Snapshot {
   /** `reading` lasts until the records that existed at the start are read. */
   readonly phase: 'starting' | 'reading' | 'paused' | 'following' | 'ended'
   readonly problem: Problem | undefined
+  /** The topic is closed, and all of its records have arrived. */
+  readonly isComplete: boolean
   readonly first: number
   readonly rows: readonly Row[]
   readonly columns: readonly Column[]

@@ -22,6 +22,8 @@ export class Reader {
   passed = 0
   /** The number of records left out because their producer's timestamp is outside the requested range. */
   outside = 0
+  /** The topic is closed, and all of its records have arrived. */
+  isComplete = false
   startCursor: string | undefined
   /** The sum of the offsets at which reading began. */
   startSum = 0
@@ -121,6 +123,8 @@ export class Reader {
       { ...start, ...(isSearch(this.#query) && { selection }), credit: WINDOW },
       (frame) => {
         if (frame.type === 'error') return
+        this.isComplete = frame.type === 'complete'
+        if (frame.type === 'complete') return
         this.#cursor = frame.cursor
         this.startCursor ??= frame.cursor
         if (frame.type === 'records') this.#receive(frame.records, frame.position)

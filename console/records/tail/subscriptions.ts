@@ -4,7 +4,7 @@ import type { Amount } from './credit.ts'
 import type { Received } from './messages.ts'
 
 export type Frame =
-  | Schemas['SubscribedFrame' | 'ResetFrame']
+  | Schemas['SubscribedFrame' | 'ResetFrame' | 'CompleteFrame']
   | { readonly type: 'error'; readonly problem: Problem }
   | {
       readonly type: 'records'

@@ -138,6 +138,7 @@ export class Tail {
     if (isMiss) this.#sample.explain(this.#get, query)
     const received = isSearch(query) ? passed : matched + outside
     return {
+      isComplete: this.reader.isComplete,
       phase: total === undefined ? 'starting' : hasEnded ? 'ended' : running,
       problem: problem ?? history?.problem,
       received,

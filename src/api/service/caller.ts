@@ -73,6 +73,8 @@ export interface Watcher {
 export interface Interrupt {
   readonly signal: AbortSignal
   release(): void
+  /** Ends the wait early, without an error. */
+  abort(): void
 }
 
 /** The client disconnected, so it needs no response. */
@@ -155,6 +157,7 @@ export class Caller implements Arrival {
       },
       resolve: (topic, partition, position, freshness) =>
         ports.log.resolve(topic, partition, position, freshness, meter.holder),
+      finalEnd: (topic, partition) => ports.log.finalEnd(topic, partition),
       producers: (topic, partition) => ports.log.producers(topic, partition, meter.holder),
       leaderOf: (topic, partition) => ports.log.leaderOf(topic, partition),
       readableReplicas: (topic, partition) => ports.log.readableReplicas(topic, partition),
@@ -232,7 +235,7 @@ export class Caller implements Arrival {
       stopWatching()
       left?.removeEventListener('abort', leave)
     }
-    return { signal: ended.signal, release }
+    return { signal: ended.signal, release, abort: () => ended.abort() }
   }
 
   /** Aborts `wait` when the caller loses the right or the broker shuts down. Returns the function to call when the wait is over. */

@@ -39,6 +39,8 @@ import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
 export const READ_TIMEOUT_MS = 5_000
+/** Short, because a page of a closed topic waits this long for a partition without a leader. */
+const SEAL_TIMEOUT_MS = 1_500
 /** What `batchAt` loads on a miss. */
 const PAGE: ReadLimits = { recordsMax: 1_000, bytesMax: 256 * 1024 }
 
@@ -55,6 +57,8 @@ export class PartitionLog implements Log {
   readonly #compressor: AppendCompressor
   readonly #remoteReads: SharedWaits
   readonly #produceTimeoutMs: number
+  /** Readers share one call for each partition. Any change of a topic replaces its object, and so empties its entry. */
+  readonly #finalEnds = new WeakMap<Topic, Map<number, Promise<number>>>()
 
   constructor(
     {
@@ -233,6 +237,19 @@ export class PartitionLog implements Log {
       for await (const offset of this.#askOthers(placement, resolve, anywhere)) return offset
       throw error
     }
+  }
+
+  finalEnd(topic: Topic, partition: number): Promise<number> {
+    invariant(topic.config.closed, 'Only a closed topic has a final end.')
+    const known = this.#finalEnds.get(topic) ?? new Map<number, Promise<number>>()
+    this.#finalEnds.set(topic, known)
+    let end = known.get(partition)
+    if (end === undefined) {
+      end = this.atLeader(topic, partition, this.#calls.finalEnd, topic.revision, SEAL_TIMEOUT_MS)
+      known.set(partition, end)
+      end.catch(() => known.delete(partition))
+    }
+    return end
   }
 
   producers(topic: Topic, partition: number, holder?: Holder): Promise<readonly KafkaProducer[]> {

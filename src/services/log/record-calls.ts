@@ -139,6 +139,13 @@ export function defineRecordCalls(
           'The offset cannot be found',
         ),
     }),
+    finalEnd: calls.define({
+      name: 'final-end',
+      request: jsonCodec(z.int().positive()),
+      effect: 'idempotent',
+      run: async (revision, { group, timeoutMs }) =>
+        registry.leading(group, Partition).sealing.finalEnd(revision, timeoutMs),
+    }),
     producers: calls.define({
       name: 'producers',
       request: jsonCodec(z.null()),

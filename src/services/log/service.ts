@@ -33,10 +33,9 @@ interface Given {
 
 /** Appends and reads the records of all partitions. */
 export function logService(node: Node<Placements>, { config, paceReads, fullDisk, requireWritable }: Given) {
-  const { hosting, store, clock, time, traffic } = node
-  const bytesMax = config.memory.batchCacheBytes
+  const { hosting, store, clock, time, traffic, reservations, tasks } = node
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
-  const batches = new BatchSource({ store, bytesMax, ...tools })
+  const batches = new BatchSource({ store, bytesMax: config.memory.batchCacheBytes, ...tools })
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
   const compressor = new AppendCompressor(paceReads)
   const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
@@ -46,9 +45,9 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     batches,
     time,
     configureKeys: indexer.configure.bind(indexer),
-    reservations: node.reservations,
-    tasks: node.tasks,
-    nameOf: (group) => partitionName(node.metadata, group),
+    reservations,
+    tasks,
+    ...lookupsIn(node.metadata),
   })
   hosting.setDefaultKind(records)
   for (const name of [AUDIT_TOPIC, SCHEDULES_TOPIC] as const) hosting.addKind({ ...records, name })
@@ -84,6 +83,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
           await (request.selection === undefined ? ownWrites : selected).read(request),
         ),
       resolve: ownWrites.resolve.bind(ownWrites),
+      finalEnd: log.finalEnd.bind(log),
       producers: log.producers.bind(log),
       leaderOf: log.leaderOf.bind(log),
       readableReplicas: log.readableReplicas.bind(log),
@@ -102,6 +102,13 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
       },
       pools: () => [batches.loads.pool, batches.openings.pool, scanner.queue.pool],
     } satisfies RunningService
+  }
+}
+
+function lookupsIn(metadata: Placements) {
+  return {
+    topicOf: (group: GroupId) => metadata.partition(group)?.topic,
+    nameOf: (group: GroupId) => partitionName(metadata, group),
   }
 }
 

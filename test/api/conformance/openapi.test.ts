@@ -89,7 +89,7 @@ test('the server accepts exactly the documented methods @long', async (t) => {
   const known = new Set(operations.map(({ method, path }) => `${method} ${path}`))
   for (const path of Object.keys(document.paths)) {
     for (const method of ['GET', 'PUT', 'POST', 'PATCH', 'DELETE']) {
-      const query = path.endsWith('/stream') ? '?follow=false' : path.endsWith('/fetch') ? '?wait=0' : ''
+      const query = path.endsWith('/stream') ? '?until=latest' : path.endsWith('/fetch') ? '?wait=0' : ''
       const response = await fetch(
         `${url}${fill(path)}${query}`,
         method === 'GET' ? { method } : { method, body: '{}' },

@@ -62,7 +62,7 @@ test('every operation works without a protocol, and authorizes by itself @long',
     resolveStart: (caller) => resolveStart(caller, target),
     resumeStart: (caller) => resumeStart(caller, target),
     readRecord: (caller) => readRecord(caller, target, freshnessOf),
-    readPartitionPage: (caller) => readPartitionPage(caller, target, page, undefined),
+    readPartitionPage: (caller) => readPartitionPage(caller, target, page),
     readTopicPage: (caller) => readTopicPage(caller, target, page),
     TopicSubscription: (caller) =>
       new TopicSubscription(caller, start, { bytesMax: 1, givesUp: false, onRevoked() {} }).stop(),

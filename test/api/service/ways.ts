@@ -132,6 +132,9 @@ async function* messages(
 ): AsyncGenerator<Json> {
   const socket = new WebSocket(url.replace('http', 'ws'), protocol ?? [], { headers })
   const received = on(socket, 'message', { signal })
+  socket.once('close', (code, reason) => {
+    if (code === 1000) socket.emit('message', JSON.stringify({ end: String(reason) }))
+  })
   try {
     const [, rejection] = await Promise.race([once(socket, 'open'), once(socket, 'unexpected-response')])
     if (rejection !== undefined) return yield { problem: await json(rejection as IncomingMessage) }
@@ -148,7 +151,8 @@ async function* messages(
 
 export interface Wanted {
   readonly from: string
-  /** The read ends after this many records, or at a problem. Default: 1. */
+  readonly until?: string
+  /** The read ends after this many records, at its end, or at a problem. Default: 1. */
   readonly count?: number
   /** Default: all partitions, or 0 for a way that reads only one. */
   readonly partition?: number
@@ -161,14 +165,15 @@ export interface Wanted {
 export type ReadWay = (
   scene: Scene,
   wanted: Wanted,
-) => Promise<{ records: Json[]; lost?: number; problem?: ProblemBody }>
+) => Promise<{ records: Json[]; lost?: number; end?: string; problem?: ProblemBody }>
 
-/** Makes a way from a source of records, of `{ lost }` and of `{ problem }`. */
+/** Makes a way from a source of records, of `{ lost }`, of `{ end }` and of `{ problem }`. */
 function readWay(source: (scene: Scene, wanted: Wanted) => AsyncIterable<Json>): ReadWay {
   return async (scene, wanted) => {
     const result: Awaited<ReturnType<ReadWay>> = { records: [] }
     for await (const item of source(scene, wanted)) {
       if ('problem' in item) return { ...result, problem: item['problem'] as ProblemBody }
+      if ('end' in item) return { ...result, end: item['end'] as string }
       if ('lost' in item) result.lost = item['lost'] as number
       else if (result.records.push(item) === (wanted.count ?? 1)) break
     }
@@ -189,13 +194,22 @@ function get(
 }
 
 async function* page(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<Json> {
-  const response = await get(scene, wanted, rest, { from: wanted.from, wait: '60s' })
-  const body = (await response.json()) as Json
-  yield* response.ok ? (body['records'] as Json[]) : [{ problem: body }]
+  for (let { from, until } = wanted; ;) {
+    const response = await get(scene, wanted, rest, { from, until, wait: '60s' })
+    const body = (await response.json()) as Json
+    yield* response.ok ? (body['records'] as Json[]) : [{ problem: body }]
+    if ('end' in body) yield { end: body['end'] }
+    if (wanted.count !== Infinity) return
+    ;[from, until] = [`cursor:${body['cursor'] as string}`, (body['until'] as string | undefined) ?? until]
+  }
 }
 
 async function* lines(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<string> {
-  const response = await get(scene, wanted, rest, { from: wanted.from, partition: wanted.partition })
+  const response = await get(scene, wanted, rest, {
+    from: wanted.from,
+    until: wanted.until,
+    partition: wanted.partition,
+  })
   if (!response.ok) return yield `{"problem":${await response.text()}}`
   const input = Readable.fromWeb(response.body!)
   try {
@@ -206,7 +220,7 @@ async function* lines(scene: Scene, wanted: Wanted, rest: string): AsyncGenerato
 }
 
 async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGenerator<Json> {
-  const { from, partition, topic = scene.topic.name, signal, selection } = wanted
+  const { from, until, partition, topic = scene.topic.name, signal, selection } = wanted
   const partitions = partition === undefined ? undefined : [partition]
   const subscribe = {
     type: 'subscribe',
@@ -214,6 +228,7 @@ async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGe
     sid: 's',
     topic,
     from,
+    until,
     partitions,
     selection,
     credit: PLENTY,
@@ -221,7 +236,7 @@ async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGe
   const frame = protocol.endsWith('bin') ? encodeBinary(subscribe) : JSON.stringify(subscribe)
   for await (const message of messages(scene, `${scene.url}/v1/ws`, { protocol, frame, signal }))
     if (message['type'] === 'records') yield* message['records'] as Json[]
-    else if (message['type'] === 'reset' || message['type'] === 'error') yield message
+    else if (['reset', 'complete', 'error'].includes(message['type'] as string)) yield message
 }
 
 export const READ_WAYS = {
@@ -258,8 +273,8 @@ export const READ_WAYS = {
       if (data !== undefined) yield 'code' in data ? { problem: data } : data
     }
   }),
-  'simple WebSocket': readWay((scene, { topic, from, partition, signal, selection }) =>
-    messages(scene, urlOf(scene, topic, 'subscribe', { from, partition }, selection), { signal }),
+  'simple WebSocket': readWay((scene, { topic, from, until, partition, signal, selection }) =>
+    messages(scene, urlOf(scene, topic, 'subscribe', { from, until, partition }, selection), { signal }),
   ),
   'session (JSON)': readWay((scene, wanted) => session('synod.v1.json', scene, wanted)),
   'session (binary)': readWay((scene, wanted) => session('synod.v1.bin', scene, wanted)),

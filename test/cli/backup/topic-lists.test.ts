@@ -47,7 +47,7 @@ test('schedules return, and one that came due fires once, also if the restore is
   assert.equal(await fresh.direct('schedule list copy'), 'Topic copy has no schedules.')
   await fresh.direct('topic set mails closed=false')
   await within(60_000, async () =>
-    assert.equal(await fresh.direct('tail mails --no-follow'), '0@0 v0\n0@1 due'),
+    assert.equal(await fresh.direct('tail mails --until latest'), '0@0 v0\n0@1 due'),
   )
 })
 

@@ -73,7 +73,7 @@ test('the commands for record keys @long', async (t) => {
       '--key-prefix b --key-prefix a.2 --filter n>1 --filter n<9': [2, 4],
     }
     for (const [options, offsets] of Object.entries(cases))
-      for (const command of ['tail orders-eu --no-follow --json', 'topic export orders-eu'])
+      for (const command of ['tail orders-eu --until latest --json', 'topic export orders-eu'])
         assert.deepEqual(offsetsIn(await run(`${command} ${options}`)), offsets, `${command} ${options}`)
     await assert.rejects(run('tail orders-eu --filter', 'a:1 b!=2'), {
       exitCode: 64,
@@ -84,7 +84,7 @@ test('the commands for record keys @long', async (t) => {
     for (const key of ['a', 'b', 'c', 'd e', 'f']) await put('wide', key)
     assert.match(await run('tail wide --newest 2'), /^\d@\d "d e" \S+\n\d@\d f \S+$/)
     await assert.rejects(run('tail orders-eu --group g --key a'), { exitCode: 64 })
-    assert.equal(await run('tail orders-* --no-follow --key a.2'), 'orders-eu 0@2 a.2 {"n":2}')
+    assert.equal(await run('tail orders-* --until latest --key a.2'), 'orders-eu 0@2 a.2 {"n":2}')
   })
 
   await t.test('tail follows a key, with exact numbers, until its topic is deleted', async () => {
@@ -106,7 +106,7 @@ test('the commands for record keys @long', async (t) => {
       timeoutMs: 60_000,
     })
     assert.deepEqual(offsetsIn(await run('topic export state --from 2 --until 5')), [3])
-    for (const command of ['tail state --no-follow --json', 'topic export state'])
+    for (const command of ['tail state --until latest --json', 'topic export state'])
       assert.deepEqual(offsetsIn(await run(`${command} --from -2`)), [3, 5], command)
 
     const file = join(folder, 'state.ndjson')
@@ -142,10 +142,10 @@ test('the commands for record keys @long', async (t) => {
     const body = { grants: ['read:orders-eu/a.2', 'produce:orders-eu'] }
     const cluster = clusterOf((await dataOf(admin.POST('/v1/tokens', { body }))).token)
     const { output, lines } = collectOutput()
-    const ended = assert.rejects(runTail('orders-eu', { cluster, follow: true, from: '-1' }, output))
+    const ended = assert.rejects(runTail('orders-eu', { cluster, from: '-1' }, output))
     await eventually(() => assert.deepEqual(lines, ['0@2 a.2 {"n":2}']))
     await assert.rejects(
-      runTail('orders-eu', { cluster, follow: false, key: ['b'] }, output),
+      runTail('orders-eu', { cluster, until: 'latest', key: ['b'] }, output),
       /this token of 'shop'/,
     )
     await admin.DELETE('/v1/topics/{topic}', { params: { path: { topic: 'orders-eu' } } })

@@ -36,7 +36,7 @@ test('synod produce @long', async (t) => {
       const nested = (depth: number): string => `${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`
       await send(`${nested(JSON_DEPTH_MAX)}\n${nested(JSON_DEPTH_MAX + 1)}\n`, { partition: 1 })
       await send('42\n', { text: true, partition: 1 })
-      const records = (await direct(`tail ${name} --no-follow --partition 1 --json`)).split('\n')
+      const records = (await direct(`tail ${name} --until latest --partition 1 --json`)).split('\n')
       assert.deepEqual(
         records.map((line) => ('value' in JSON.parse(line) ? 'value' : 'text')),
         ['value', 'text', 'text'],

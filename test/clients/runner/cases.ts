@@ -14,6 +14,7 @@ export const CASES = [
   'schedules',
   'generated',
   'table',
+  'ends',
   'resume',
   'not-found',
   'conflict',

@@ -113,6 +113,6 @@ async function refused(url: string, topic: string, partition: number): Promise<v
     ...json('POST', { records: [{ partition, key: 'k' }] }, { 'expected-offset': NO_OFFSET }),
     signal: AbortSignal.timeout(PROBE_MS),
   })
-  if (status !== 503 && body['code'] !== 'topic-read-only')
+  if (status !== 503 && body['code'] !== 'topic-read-only' && body['code'] !== 'topic-closed')
     throw new Error(`Partition ${partition} of ${topic} answered ${status}.`)
 }

@@ -17,6 +17,7 @@ export async function startStubBroker(): Promise<{ readonly url: string; stop():
     const line = JSON.stringify(RECORD)
     response.writeHead(200, { 'content-type': 'application/x-ndjson' })
     if (topic === 'half-line') return void response.end(`${line}\n${line}`)
+    if (topic === 'no-end') return void response.end(`${line}\n`)
     const last = topic === 'problem' ? JSON.stringify({ problem: PROBLEM }) : line
     response.write(`${line}\n${last}\n`, () => request.socket.end())
   })

@@ -134,6 +134,16 @@ test('the tail of a topic @long', async (t) => {
     },
   )
 
+  await t.test('says that a closed topic has no more records, and goes on when it is reopened', async (t) => {
+    await create('closing')
+    const tail = await openTail(t, url, { topic: 'closing' })
+    for (const closed of [true, false]) {
+      await ask(url, 'PATCH /v1/topics/closing', { config: { closed } })
+      if (!closed) await produce('closing', 0, 3)
+      await tail.until(({ isComplete, received }) => isComplete === closed && received === (closed ? 0 : 3))
+    }
+  })
+
   await t.test('skips when it is far behind and says how many, but never with a filter', async (t) => {
     await create('flood')
     const plain = await openTail(t, url, { topic: 'flood' })

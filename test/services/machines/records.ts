@@ -122,6 +122,9 @@ class RecordEntries {
       }),
       free: () => ({ throughSlot: draw.near(machine.appliedSlot) }),
       hide: () => ({ beforeOffset: this.#offset() }),
+      // Mostly a low revision, because a sealed machine refuses all batches.
+      seal: () => ({ revision: draw.chance(0.2) ? draw.near(draw.integer(30)) : 0 }),
+      unseal: () => ({ revision: draw.near(machine.sealedAt ?? 1) }),
       forget: () => ({ beforeMs: this.#time() }),
       restore: () => {
         const from = machine.nextOffset

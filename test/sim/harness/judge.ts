@@ -48,6 +48,7 @@ type BrokerRule =
   | 'erasure'
   | 'condition'
   | 'cursor'
+  | 'end'
   | 'backup'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */

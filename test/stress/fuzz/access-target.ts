@@ -41,7 +41,7 @@ const ENDINGS = [
   '/records',
   '/partitions/0/records/0',
   '/partitions/0/offsets',
-  '/stream?follow=false',
+  '/stream?until=latest',
   '/groups',
 ]
 const STARTS = [

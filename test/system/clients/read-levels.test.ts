@@ -60,7 +60,7 @@ test('Every kind of read includes what the same broker has just acknowledged', a
     (offset) => [`partitions/0/records?from=${offset}`, `"v${offset}"`],
     (offset) => ['records?limit=1000', `"v${offset}"`],
     (offset) => ['records?from=-1', `"v${offset}"`],
-    (offset) => ['stream?follow=false', `"v${offset}"`],
+    (offset) => ['stream?until=latest', `"v${offset}"`],
     (offset) => [`partitions/0/records/${offset}`, `v${offset}`],
     (offset) => ['partitions/0/offsets', `"highWatermark":${offset + 1}}`],
   ]

@@ -32,8 +32,8 @@ test('/metrics reports stage latencies on the leader and on the forwarding broke
     const { url } = at % 2 === 0 ? leader : other
     assert.equal((await produce(url, TOPIC, `record ${at}`)).status, 201)
   }
-  const page = await fetch(`${leader.url}/v1/topics/${TOPIC}/stream?from=earliest&follow=false`)
-  assert.equal((await page.text()).trim().split('\n').length, RECORDS)
+  const page = await fetch(`${leader.url}/v1/topics/${TOPIC}/stream?from=earliest&until=latest`)
+  assert.equal((await page.text()).match(/"offset"/g)?.length, RECORDS)
 
   const here = await stagesAt(leader.url)
   const since = (stage: string) => here[stage]!.count - before[stage]!.count

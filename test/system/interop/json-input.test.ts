@@ -11,7 +11,7 @@ describe('JSON as serializers, editors and shells deliver it', () => {
   const { send, webSocket } = useBroker()
   /** What follows the timestamp in each record of the topic. */
   const stored = async (topic: string) =>
-    [...(await send('GET', `${topic}/stream?follow=false`)).text.matchAll(/Z",?(.*)\}$/gm)].map(
+    [...(await send('GET', `${topic}/stream?until=latest`)).text.matchAll(/Z",?(.*)\}$/gm)].map(
       ([, rest]) => rest,
     )
 

@@ -94,7 +94,7 @@ describe('streams, for clients that look only at the status and at how a respons
     const odd = 'a\u2028b\u2029c\u0085d'
     const records = [{ key: odd, text: odd, headers: { h: odd } }, { value: { [odd]: odd } }]
     await send('POST', 'odd/batches', JSON.stringify({ records }))
-    const stream = await send('GET', 'odd/stream?follow=false')
+    const stream = await send('GET', 'odd/stream?until=latest')
     const events = await listen('odd/events?from=earliest')
     await events.until(/"value".*\n/)
     const problem = await send('POST', 'odd/ingest', `{"text":"a"}\n{"${odd}":1}`)

@@ -309,7 +309,12 @@ class KafkaClient {
       if (errorCode === 0) return response
       if (errorCode !== KAFKA_ERROR.CONCURRENT_TRANSACTIONS) this.#link.close()
       if (REPEATED.has(errorCode)) continue
-      stage.model.demand(FINAL.has(errorCode), 'rejection', `${name} got ${JSON.stringify(response)}`)
+      const isClosed = errorCode === KAFKA_ERROR.POLICY_VIOLATION && stage.has('closing')
+      stage.model.demand(
+        isClosed || FINAL.has(errorCode),
+        'rejection',
+        `${name} got ${JSON.stringify(response)}`,
+      )
       throw new GiveUp(errorCode)
     }
   }

@@ -11,9 +11,11 @@ export class Reader {
   readonly entries: Entry[] = []
   readonly topic: string
   cursor: string | undefined
+  /** From the latest page. */
+  end: string | undefined
   readonly #stage: Stage
   readonly #source: string
-  readonly #nextOffsets: number[] = []
+  readonly nextOffsets: number[] = []
 
   /** The records of a copy are judged as those of its `source`. */
   constructor(stage: Stage, topic: string, source = topic) {
@@ -25,8 +27,8 @@ export class Reader {
   got(record: SynodRecord, askedAtMs?: number): void {
     const { partition, offset } = record
     const topic = this.#source
-    this.#stage.model.passed({ topic, partition, from: this.#nextOffsets[partition] ?? 0, next: offset })
-    this.#nextOffsets[partition] = offset + 1
+    this.#stage.model.passed({ topic, partition, from: this.nextOffsets[partition] ?? 0, next: offset })
+    this.nextOffsets[partition] = offset + 1
     this.entries.push(
       this.#stage.model.saw({ ...record, topic }, topic === this.topic ? askedAtMs : undefined),
     )
@@ -43,6 +45,7 @@ export class Reader {
       if (page instanceof Failure) return page
       for (const record of page.records) this.got(record, askedAtMs)
       if (!stage.model.isClosed) this.cursor = page.cursor
+      this.end = page.end
       if (page.upToDate) return undefined
       sameCount = page.cursor === cursor ? sameCount + 1 : 0
       stage.model.demand(sameCount < 20, 'progress', `a read of ${topic} does not advance`)

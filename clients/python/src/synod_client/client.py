@@ -232,6 +232,7 @@ class SynodClient(GroupCalls):
         topic: str,
         *,
         start: str | None = None,
+        until: str | None = None,
         cursor: str | None = None,
         selection: Selection | None = None,
         order: Literal["oldest", "newest"] | None = None,
@@ -245,11 +246,12 @@ class SynodClient(GroupCalls):
         to 1,000. `read_after`: receipts of writes that the read must see, at any broker. `wait`: if there is
         no record yet, seconds to wait for one, at most 60. `timeout` defaults to 30 seconds plus `wait`.
         `order`: 'newest' reads backwards, by default from the end. Repeat it, and `selection`, with each cursor.
+        `until`: where to end (exclusive), in the forms of `start`. For the next page, pass the `until` of this one.
         """
         timeout = CALL_TIMEOUT + wait if timeout is None else timeout
         wait_text = f"{round(wait * 1000)}ms" if wait else None
         start = start if cursor is None else f"cursor:{cursor}"
-        where = {"from": start, "order": order, **selection_query(selection)}
+        where = {"from": start, "until": until, "order": order, **selection_query(selection)}
         query: Query = {**where, "limit": limit, "wait": wait_text}
         path, headers = f"{topic_path(topic)}/records", _read_headers(read_after)
         answer = await self._brokers.request("GET", path, query=query, headers=headers, timeout=timeout)
@@ -263,30 +265,31 @@ class SynodClient(GroupCalls):
         topic: str,
         *,
         start: str = "earliest",
+        until: str = "latest",
         partition: int | None = None,
         selection: Selection | None = None,
-        follow: bool = False,
         read_after: Sequence[Receipt] = (),
         timeout: float = CALL_TIMEOUT,
     ) -> AsyncIterator[Record]:
         """
-        Streams the existing records, and with `follow` also new ones, over one HTTP connection with
+        Streams the records from `start` up to `until` (exclusive) over one HTTP connection with
         backpressure. Unlike `subscribe`, it does not reconnect (NoResponse). `timeout` applies until it starts.
         """
         where = {"from": start, "partition": partition, **selection_query(selection)}
         response = await self._brokers.request(
             "GET",
             f"{topic_path(topic)}/stream",
-            query={**where, "follow": "true" if follow else "false"},
+            query={**where, "until": until},
             headers=_read_headers(read_after),
             timeout=timeout,
             is_stream=True,
         )
         try:
             async for line in lines_of(response):
-                yield record_of(line)
-            if follow:
-                raise NoResponse("The stream was closed while following the topic.", was_sent=True)
+                if (record := record_of(line)) is None:
+                    return
+                yield record
+            raise NoResponse("The stream was closed before its end.", was_sent=True)
         except httpx.TransportError as cause:
             raise NoResponse("The stream broke.", was_sent=True) from cause
         finally:
@@ -297,6 +300,7 @@ class SynodClient(GroupCalls):
         topic: str,
         *,
         start: Start = "earliest",
+        until: str | None = None,
         cursor: str | None = None,
         partitions: list[int] | None = None,
         selection: Selection | None = None,
@@ -305,9 +309,10 @@ class SynodClient(GroupCalls):
         """
         Follows the topic: see Subscription. `start`: 'earliest', 'latest', '-10',
         '2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
-        to resume after; takes precedence over `start`.
+        to resume after; takes precedence over `start`. `until`: where to end (exclusive), in the text forms of `start`.
         """
-        feed = Feed(self._brokers, topic, credit or Credit(), start, cursor, partitions, selection)
+        where = (start, cursor, partitions, selection)
+        feed = Feed(self._brokers, topic, credit or Credit(), *where, until=until, can_end=True)
         return Subscription(feed)
 
     def subscribe_batches(
@@ -315,6 +320,7 @@ class SynodClient(GroupCalls):
         topic: str,
         *,
         start: Start = "earliest",
+        until: str | None = None,
         cursor: str | None = None,
         partitions: list[int] | None = None,
         selection: Selection | None = None,
@@ -325,7 +331,8 @@ class SynodClient(GroupCalls):
         Like `subscribe`, but yields batches, each with the cursor to store together with its result. A batch ends at `limit`
         records, at 2 MiB of keys and values, or `wait` seconds after its first record.
         """
-        feed = Feed(self._brokers, topic, Credit(limit), start, cursor, partitions, selection)
+        where = (start, cursor, partitions, selection)
+        feed = Feed(self._brokers, topic, Credit(limit), *where, until=until, can_end=True)
         return BatchSubscription(feed, wait)
 
     def subscribe_pattern(

@@ -11,7 +11,7 @@ from .frames import RecordsFrame
 from .problem import SynodError, is_passing
 from .records import Record, without_none
 from .selection import Selection, selection_members
-from .session import Credit, Session
+from .session import Complete, Credit, Session
 
 Start = str | Mapping[int, int]
 
@@ -27,8 +27,11 @@ class Feed:
         partitions: list[int] | None = None,
         selection: Selection | None = None,
         on_begin: Callable[[Mapping[str, Any]], None] | None = None,
+        *,
+        until: str | None = None,
+        can_end: bool = False,
     ) -> None:
-        """`on_begin` gets the frame with which a broker confirms a session."""
+        """`on_begin` gets the frame with which a broker confirms a session. Without `can_end`, it waits at a closed topic."""
         if credit.records < 1:
             raise ValueError("The limit of a batch and the credit must be positive.")
         self._brokers = brokers
@@ -36,6 +39,8 @@ class Feed:
         """Independent of the broker that the client's calls use."""
         self.topic = topic
         self._start = start if cursor is None else f"cursor:{cursor}"
+        self._until = until
+        self._can_end = can_end
         self._partitions = partitions
         self._selection = selection_members(selection)
         self._on_begin = on_begin
@@ -52,12 +57,16 @@ class Feed:
         """Lets `close` interrupt `next`."""
 
     async def next(self) -> RecordsFrame:
-        """Reconnects as needed. Raises StopAsyncIteration once closed."""
+        """Reconnects as needed. Raises StopAsyncIteration at the end, or once closed."""
         if self.is_closed:
             raise StopAsyncIteration
         try:
             async with asyncio.timeout(None) as self._waiting:
                 return await self._next_of_any_session()
+        except Complete:
+            self.is_closed = True
+            await self._drop_session()
+            raise StopAsyncIteration from None
         except TimeoutError:
             if not self.is_closed:
                 raise
@@ -104,8 +113,11 @@ class Feed:
                 if self.session is None:
                     start = await self.start_frame()
                     self._is_subscribed = False
-                    self.session = Session(url, self._brokers.access, start, self.credit, self._begin)
+                    access = self._brokers.access
+                    self.session = Session(url, access, start, self.credit, self._begin, self._can_end)
                 return await self._next_of(self.session)
+            except Complete:
+                raise
             except SynodError as error:
                 # Before any await, so that a cancelled caller does not return to the same broker.
                 self._broker_index = (self._broker_index + 1) % len(self._brokers.urls)
@@ -122,13 +134,14 @@ class Feed:
         """What the next session asks for."""
         start = {"from": _text_of(self._start)} if self.cursor is None else {"cursor": self.cursor}
         where = {"topic": self.topic, "partitions": self._partitions, "selection": self._selection, **start}
+        where["until"] = self._until
         return {"type": "subscribe", "credit": asdict(self.credit), **without_none(where)}
 
     def resolve_start(self, frame: Mapping[str, Any]) -> None:
         """'latest' or a time is resolved once, so that it means the same after every reconnect."""
         if self.cursor is not None:
             return
-        self.cursor = frame["cursor"]
+        self.cursor, self._until = frame["cursor"], frame.get("until")
         for place in frame["positions"]:
             self.positions[place["partition"]] = place["nextOffset"]
 

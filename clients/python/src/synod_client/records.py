@@ -181,11 +181,15 @@ class Page:
     """Where the next page begins."""
     up_to_date: bool
     """There was nothing more to read. Otherwise continue at the cursor, even if this page is empty."""
+    end: Literal["until", "closed"] | None = None
+    """No later page has a record: the read has reached its `until`, or the last record of a closed topic."""
+    until: str | None = None
+    """The request's `until` as a fixed position, for the next page."""
 
     @classmethod
     def of_json(cls, said: Mapping[str, Any]) -> Self:
         records = [Record.of_json(each) for each in said["records"]]
-        return cls(records=records, cursor=said["cursor"], up_to_date=said["upToDate"])
+        return cls(records, said["cursor"], said["upToDate"], said.get("end"), said.get("until"))
 
 
 @dataclass(frozen=True, slots=True)

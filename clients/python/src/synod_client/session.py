@@ -24,6 +24,10 @@ class Credit:
     """Counts keys and values. A larger record is sent alone."""
 
 
+class Complete(SynodError):
+    """The broker has sent everything. It ends the session like an error, after the buffered frames."""
+
+
 class Session:
     """
     One socket and its buffered records, bounded by the credit. A task opens it and reads continuously. So
@@ -37,6 +41,7 @@ class Session:
         start: Mapping[str, Any],
         credit: Credit,
         on_begin: Callable[[Mapping[str, Any]], None],
+        can_end: bool,
     ) -> None:
         """Starts to connect. Errors are reported by `next`."""
         self._url = url
@@ -44,6 +49,7 @@ class Session:
         self._start = encode_frame({"id": SID, "sid": SID, **start})
         self._credit = credit
         self._on_begin = on_begin
+        self._can_end = can_end
         self._socket: ClientConnection | None = None
         # Bounded by the credit, since nothing but frames of records and one error is put into it.
         self._waiting: asyncio.Queue[RecordsFrame | SynodError] = asyncio.Queue()
@@ -107,6 +113,8 @@ class Session:
                     self._waiting.put_nowait(frame)
             case OtherFrame("subscribed" | "events", members):
                 self._on_begin(members)
+            case OtherFrame("complete", _) if self._can_end:
+                raise Complete("The subscription is complete.")
             case OtherFrame("reset", members):
                 raise _trimmed(members["lost"])
 

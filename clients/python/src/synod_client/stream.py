@@ -13,7 +13,8 @@ _PLACE = re.compile(rb'{"topic":"[^"]*","partition":(\d+),"offset":(\d+),')
 """Matches the partition and offset at the start of a record's line."""
 
 
-def record_of(line: bytes) -> Record:
+def record_of(line: bytes) -> Record | None:
+    """Returns None for the line that ends a complete stream."""
     try:
         said = json.loads(line)
         if "offset" in said:
@@ -22,6 +23,8 @@ def record_of(line: bytes) -> Record:
         if (place := _PLACE.match(line)) is None:
             raise SynodError(f"A line of the stream cannot be decoded: {cause}.") from cause
         raise undecodable(int(place[1]), int(place[2]), cause) from cause
+    if "end" in said:
+        return None
     raise SynodProblem(said["problem"])
 
 

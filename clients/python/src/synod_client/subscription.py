@@ -35,9 +35,9 @@ class _FeedReader:
 
 class Subscription(_FeedReader):
     """
-    Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Raises SynodProblem
-    if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the request is invalid.
-    Use it with `async with` and `async for`.
+    Yields each record once, in order within its partition, and reconnects as needed. It ends at `until`, or after the last record
+    of a closed topic. Raises SynodProblem if it cannot continue: the topic is missing or was recreated, the next record was
+    trimmed, or the request is invalid. Use it with `async with` and `async for`.
     """
 
     def __init__(self, feed: Feed) -> None:

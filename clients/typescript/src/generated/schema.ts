@@ -265,7 +265,7 @@ export interface paths {
         };
         /**
          * Read a page of records
-         * @description Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readPage"];
         put?: never;
@@ -353,7 +353,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, one JSON object per line
-         * @description Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to `until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["streamTopic"];
         put?: never;
@@ -373,7 +373,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, as server-sent events
-         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["followEvents"];
         put?: never;
@@ -393,7 +393,7 @@ export interface paths {
         };
         /**
          * Subscribe over WebSocket: each text frame is one record as JSON
-         * @description A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. At `until`, or after the last record of a closed topic, the socket closes with code 1000 and an `EndReason`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["subscribeTopic"];
         put?: never;
@@ -1372,8 +1372,10 @@ export interface components {
             topic: string;
             /** @description Default: all partitions, including those added later. */
             partitions?: number[];
-            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`. */
+            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`. */
             from?: string;
+            /** @description Where to end (exclusive), as in the query of a stream. A seek keeps it. */
+            until?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
             selection?: components["schemas"]["Selection"];
@@ -1541,7 +1543,7 @@ export interface components {
              * @example a
              */
             sid: string;
-            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`. */
+            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`. */
             from?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
@@ -1785,6 +1787,8 @@ export interface components {
             positions: components["schemas"]["SessionPosition"][];
             /** @description The position after this frame. Omitted only for a group. */
             cursor?: string;
+            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            until?: string;
             mode?: components["schemas"]["GroupMode"];
             /**
              * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
@@ -2015,6 +2019,29 @@ export interface components {
             /** @description The position after this frame. Omitted only for a group. */
             cursor?: string;
         };
+        /** @description The subscription has sent everything. It stays until `unsubscribe`: it can seek, and continues if a closed topic is reopened. */
+        CompleteFrame: {
+            /** @enum {string} */
+            type: "complete";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            /**
+             * Format: int64
+             * @description Starts at 0 and increases whenever a seek or reset moves the subscription.
+             */
+            epoch: number;
+            end: components["schemas"]["EndReason"];
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
+            cursor: string;
+        };
+        /**
+         * @description The reader has got everything: all records before its `until`, or all records of a `closed` topic.
+         * @enum {string}
+         */
+        EndReason: "until" | "closed";
         /** @description The subscription has ended as requested. No more frames follow for it. */
         EndFrame: {
             /** @enum {string} */
@@ -2965,7 +2992,7 @@ export interface components {
             transactions: boolean;
             /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
             origin: string | null;
-            /** @description A closed topic takes no more records. */
+            /** @description A closed topic takes no more records, and its readers end after the last one. */
             closed: boolean;
         };
         /** @description Only with `stats=true`. The sums are omitted if no replica of some partition responds. */
@@ -3206,7 +3233,7 @@ export interface components {
             transactions?: boolean;
             /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
             origin?: string | null;
-            /** @description A closed topic takes no more records. */
+            /** @description A closed topic takes no more records, and its readers end after the last one. */
             closed?: boolean;
         };
         TopicChange: {
@@ -3609,6 +3636,9 @@ export interface components {
             scanned?: number;
             /** @description There was nothing more to read. */
             upToDate: boolean;
+            end?: components["schemas"]["EndReason"];
+            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            until?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
@@ -3675,6 +3705,9 @@ export interface components {
             scanned?: number;
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
+            end?: components["schemas"]["EndReason"];
+            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            until?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
@@ -5555,6 +5588,8 @@ export interface components {
         "expected-offset-header": number;
         /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
         "from-query": string;
+        /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+        "until-query": string;
         /** @description Only records with this key. Repeat it for several keys. */
         "key-query": string[];
         /** @description Like `key`, for a key that is not UTF-8. */
@@ -5843,6 +5878,8 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                until?: components["parameters"]["until-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -6509,8 +6546,8 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. */
-                until?: string;
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                until?: components["parameters"]["until-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -6908,8 +6945,8 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description `false` stops at the current end of the topic, and makes `earliest` the default for `from`. */
-                follow?: "true" | "false";
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
                 /** @description Only records with this key. Repeat it for several keys. */
@@ -6962,6 +6999,8 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
                 /** @description Only records with this key. Repeat it for several keys. */
@@ -7004,6 +7043,13 @@ export interface operations {
                     "text/event-stream": string;
                 };
             };
+            /** @description The last event was `end`. This status stops an EventSource. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
@@ -7020,6 +7066,8 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
                 /** @description Only records with this key. Repeat it for several keys. */

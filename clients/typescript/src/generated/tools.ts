@@ -715,7 +715,7 @@ export interface components {
             transactions: boolean;
             /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
             origin: string | null;
-            /** @description A closed topic takes no more records. */
+            /** @description A closed topic takes no more records, and its readers end after the last one. */
             closed: boolean;
         };
         NewTerm: {

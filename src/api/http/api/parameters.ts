@@ -117,6 +117,16 @@ export const from = z
     example: 'earliest',
   })
 
+export const until = z
+  .string()
+  .max(8_200)
+  .optional()
+  .openapi({
+    description:
+      'The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read ' +
+      'starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.',
+  })
+
 export const partition = integerParameter('Read only this partition.', { min: 0, max: 99_999 })
 
 /** A parameter that may be repeated. `parseSelection` checks its values. */
@@ -195,12 +205,23 @@ export const lookupConsistency = z.enum(['local', 'linearizable']).optional().op
   default: 'local',
 })
 
-/** The partitions, the start and the selection that a read asks for. `fallback` is the default for `from`. */
+/** The partitions, the start, the end and the selection that a read asks for. `fallback` is the default for `from`. */
 export function targetRequest(
   topicName: string,
-  query: z.output<z.ZodObject<typeof selectionShape & { from: typeof from; partition: typeof partition }>>,
+  query: z.output<
+    z.ZodObject<
+      typeof selectionShape & { from: typeof from; until: typeof until; partition: typeof partition }
+    >
+  >,
   fallback: TargetRequest['fallback'],
 ): TargetRequest {
   const partitions = query.partition === undefined ? undefined : [query.partition]
-  return { topicName, partitions, from: query.from, fallback, selection: selectionIn(query) }
+  return {
+    topicName,
+    partitions,
+    from: query.from,
+    until: query.until,
+    fallback,
+    selection: selectionIn(query),
+  }
 }

@@ -6,6 +6,7 @@ import { parseTimestamp } from '../../../base/time/timestamp.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { SELECTION_LIMITS } from '../../../services/log/port/selection.ts'
 import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
+import { END_REASONS } from '../../service/read/end.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
 
@@ -234,6 +235,17 @@ const scanned = count(
   'With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.',
 ).optional()
 
+export const endReasonSchema = z.enum(END_REASONS).openapi('EndReason', {
+  description:
+    'The reader has got everything: all records before its `until`, or all records of a `closed` topic.',
+})
+export const fixedUntil = z
+  .string()
+  .optional()
+  .describe(
+    'The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.',
+  )
+
 export const pageSchema = z
   .object({
     records: z.array(recordSchema),
@@ -244,6 +256,8 @@ export const pageSchema = z
     logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
     scanned,
     upToDate: z.boolean().describe('There was nothing more to read.'),
+    end: endReasonSchema.optional(),
+    until: fixedUntil,
     cursor: cursorText,
   })
   .openapi('Page')
@@ -253,6 +267,8 @@ export const topicPageSchema = z
     records: z.array(recordSchema),
     scanned,
     upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
+    end: endReasonSchema.optional(),
+    until: fixedUntil,
     cursor: cursorText,
   })
   .openapi('TopicPage')

@@ -32,6 +32,7 @@ import {
   selectionShape,
   targetRequest,
   topicParams,
+  until,
 } from '../api/parameters.ts'
 import {
   jsonResponse,
@@ -101,23 +102,14 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Read a page of records',
       description:
         'Returns only committed records. A start position that was trimmed or does not exist yet is an error: the ' +
-        'broker never starts somewhere else.',
+        'broker never starts somewhere else. A complete page between two offsets has an ETag and omits the high ' +
+        'watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.',
       request: {
         params: partitionParams,
         headers: ifNoneMatch,
         query: z.object({
           from,
-          until: z
-            .string()
-            .max(8_200)
-            .optional()
-            .openapi({
-              description:
-                'The end position (exclusive), in any form of `from`. A complete page between two offsets has an ' +
-                'ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also ' +
-                '`immutable`.',
-              example: '100',
-            }),
+          until,
           consistency,
           redirect,
           ...pageShape,
@@ -132,16 +124,14 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     },
     bypasses: 'app',
     async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
-      const { from, until } = query
       const isNewest = query.order === 'newest'
       const wanted = targetRequest(topicName, { ...query, partition }, isNewest ? 'latest' : 'earliest')
-      const target = await findTarget(exchange, wanted)
+      const target = await findTarget(exchange, { ...wanted, isBackward: isNewest })
       if (redirected(exchange, query, target.topic, [partition])) return
       const page = await (isNewest ? readNewestPage : readPartitionPage)(
         exchange,
         target,
         pageRequest(exchange, topicName, query, headers),
-        until,
       )
       const { isImmutable, highWatermark } = page
       const caching = isImmutable
@@ -149,7 +139,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
             exchange,
             target.topic,
             { ...page, count: page.items.length },
-            isCursor(from) || isCursor(until),
+            isCursor(query.from) || isCursor(query.until),
           )
         : {}
       if (sentNotModified(exchange, headers['if-none-match'], caching)) return
@@ -175,6 +165,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
         headers: readAfter,
         query: z.object({
           from,
+          until,
           consistency,
           redirect,
           ...pageShape,
@@ -188,10 +179,9 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     },
     bypasses: 'app',
     async handle(exchange, { params: { topic: topicName }, query, headers }) {
-      const { from } = query
       const isNewest = query.order === 'newest'
-      const wanted = targetRequest(topicName, { ...query, from }, isNewest ? 'latest' : 'earliest')
-      const target = await findTarget(exchange, wanted)
+      const wanted = targetRequest(topicName, query, isNewest ? 'latest' : 'earliest')
+      const target = await findTarget(exchange, { ...wanted, isBackward: isNewest })
       if (redirected(exchange, query, target.topic, target.plan.keys())) return
       sendPage(
         exchange,
@@ -289,7 +279,9 @@ function sendPage(
   headers: OutgoingHttpHeaders = {},
 ): void {
   const scanned = page.scanned === undefined ? '' : `"scanned":${page.scanned},`
-  const body = `{"records":[${page.items.join(',')}],${members}${scanned}"upToDate":${page.upToDate},"cursor":"${page.cursor}"}`
+  const end = page.end === undefined ? '' : `"end":"${page.end}",`
+  const fixed = page.until === undefined ? '' : `"until":"${page.until}",`
+  const body = `{"records":[${page.items.join(',')}],${members}${scanned}"upToDate":${page.upToDate},${end}${fixed}"cursor":"${page.cursor}"}`
   reserveUntilSent(exchange, body.length)
   sendJson(exchange.outgoing, 200, body, headers)
 }

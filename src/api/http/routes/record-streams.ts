@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { jsonLine } from '../../../base/json.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
 import { recordsOf, type Chunk } from '../../service/read/chunk.ts'
+import type { EndReason } from '../../service/read/end.ts'
 import { readNeed } from '../../service/read/key-readers.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
 import { fromCursor } from '../../service/read/start-position.ts'
@@ -13,10 +14,9 @@ import {
   type ReadReset,
   type ReadStart,
 } from '../../service/read/start.ts'
-import { currentEnds, positionList, TopicSubscription } from '../../service/read/subscription.ts'
+import { positionList, TopicSubscription } from '../../service/read/subscription.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
 import {
-  booleanParameter,
   consistency,
   freshnessOf,
   from,
@@ -27,6 +27,7 @@ import {
   targetRequest,
   ticket,
   topicParams,
+  until,
 } from '../api/parameters.ts'
 import {
   linesResponse,
@@ -43,9 +44,11 @@ import { drained } from '../server/drain-monitor.ts'
 import { problemEvent } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { describeError } from '../server/rejection.ts'
-import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
+import { abortWithProblem, redirected, sendResponse, streamHeaders } from '../server/response.ts'
 
 const HEARTBEAT_MS = 15_000
+/** The id of the `end` event. A browser sends it back when it reconnects, and then gets the status that stops it. */
+const END_ID = 'end'
 const READ = 'readBytesPerSecond'
 
 export const STREAM_ENDPOINTS: readonly Endpoint[] = [
@@ -59,16 +62,14 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Read records as they arrive, one JSON object per line',
       description:
         'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the ' +
-        'stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.',
+        'stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. A complete stream, up to ' +
+        '`until` or to the last record of a closed topic, ends with `{"end": EndReason, "cursor": …}`.',
       request: {
         params: topicParams,
         headers: readAfter,
         query: z.object({
           from,
-          follow: booleanParameter(
-            '`false` stops at the current end of the topic, and makes `earliest` the default for `from`.',
-            'true',
-          ),
+          until,
           partition,
           ...selectionShape,
           consistency,
@@ -84,13 +85,11 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
     isStream: true,
     handle: async ({ env: exchange, req }) => {
       const query = req.valid('query')
-      const follows = query.follow !== 'false'
-      const wanted = targetRequest(req.valid('param').topic, query, follows ? 'latest' : 'earliest')
+      const wanted = targetRequest(req.valid('param').topic, query, 'latest')
       const target = await findTarget(exchange, wanted)
       if (redirected(exchange, query, target.topic, target.plan.keys())) return ALREADY_SENT
       const freshness = freshnessOf(query, req.valid('header'))
-      const ends = follows ? undefined : await currentEnds(exchange, target, freshness)
-      await streamRecords(exchange, await resolveStart(exchange, target, freshness), ends, NDJSON)
+      await streamRecords(exchange, await resolveStart(exchange, target, freshness), NDJSON)
       return ALREADY_SENT
     },
   }),
@@ -108,7 +107,8 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         'the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number ' +
         '`lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` ' +
         'event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always ' +
-        'reported that way, with status 200, because any other status stops an EventSource permanently.',
+        'reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after ' +
+        'the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`.',
       request: {
         params: topicParams,
         headers: readAfter.extend({
@@ -119,6 +119,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         }),
         query: z.object({
           from,
+          until,
           partition,
           ...selectionShape,
           consistency,
@@ -126,7 +127,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
           ticket,
           lastEventId: z
             .string()
-            .max(8_192)
+            .max(2 * 8_200)
             .optional()
             .describe('Last-Event-ID for EventSource polyfills. The header takes precedence.')
             // oapi-codegen would give this parameter the same name as the header.
@@ -135,6 +136,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       },
       responses: {
         200: textResponse('The events.', 'text/event-stream'),
+        204: { description: 'The last event was `end`. This status stops an EventSource.' },
         307: redirectResponse,
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
@@ -144,15 +146,34 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       const [query, headers] = [req.valid('query'), req.valid('header')]
       // Prefer the Last-Event-ID header to the query: a reconnecting browser updates only the header, and repeats the original URL.
       const lastId = headers['last-event-id'] || query.lastEventId
-      const from = lastId ? fromCursor(lastId) : query.from
-      const wanted = targetRequest(req.valid('param').topic, { ...query, from }, 'latest')
+      if (lastId === END_ID) {
+        sendResponse(exchange.outgoing, { status: 204, headers: {}, body: '' })
+        return ALREADY_SENT
+      }
+      const wanted = targetRequest(
+        req.valid('param').topic,
+        lastId ? { ...query, ...rangeAfter(lastId) } : query,
+        'latest',
+      )
       const start = await resumeOrRestart(exchange, wanted, freshnessOf(query, headers))
       if (!redirected(exchange, query, start.topic, start.positions.keys()))
-        await streamRecords(exchange, start, undefined, EVENTS)
+        await streamRecords(exchange, start, EVENTS)
       return ALREADY_SENT
     },
   }),
 ]
+
+/** An event's id is the cursor after it. The end that the stream has named follows after a dot, so that a reconnect keeps it. */
+function eventId(subscription: TopicSubscription): string {
+  return subscription.until === undefined
+    ? subscription.cursor
+    : `${subscription.cursor}.${subscription.until}`
+}
+
+function rangeAfter(id: string): { from: string; until?: string } {
+  const dot = id.indexOf('.')
+  return dot < 0 ? { from: fromCursor(id) } : { from: fromCursor(id.slice(0, dot)), until: id.slice(dot + 1) }
+}
 
 /** The wire format of a record stream: NDJSON or server-sent events. */
 interface StreamFormat {
@@ -164,6 +185,8 @@ interface StreamFormat {
   readonly opening?: (subscription: TopicSubscription, reset: ReadReset | undefined) => string
   /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
   readonly pieces: (subscription: TopicSubscription, chunk: Chunk) => Iterable<Buffer | string>
+  /** The last text of a complete stream. */
+  readonly closing: (data: { readonly end: EndReason; readonly cursor: string }) => string
   readonly fail: (exchange: Exchange, problem: Problem) => void
 }
 
@@ -171,9 +194,11 @@ const NDJSON: StreamFormat = {
   type: 'application/x-ndjson',
   chunkBytesMax: 256 * 1024,
   heartbeat: '\n',
-  *pieces({ topic }, chunk) {
-    for (const batch of chunk.batches) yield ndjsonOf(topic.name, chunk, batch)
+  *pieces(subscription, chunk) {
+    for (const batch of chunk.batches) yield ndjsonOf(subscription.topic.name, chunk, batch)
+    subscription.advance(chunk.partition, chunk.fromOffset, chunk.nextOffset)
   },
+  closing: jsonLine,
   fail: ({ outgoing, options }, problem) => abortWithProblem(outgoing, problem, options),
 }
 
@@ -184,10 +209,11 @@ const EVENTS: StreamFormat = {
   chunkBytesMax: 64 * 1024,
   heartbeat: ': hb\n\n',
   // The opening event carries an id, so that a client that loses the connection before the first record resumes here.
-  opening({ cursor, positions }, reset) {
-    if (reset === undefined) return `id: ${cursor}\n\n`
+  opening(subscription, reset) {
+    const { cursor, positions } = subscription
+    if (reset === undefined) return `id: ${eventId(subscription)}\n\n`
     const data = { ...reset, detail: resetDetail(reset), resumeFrom: positionList(positions), cursor }
-    return `id: ${cursor}\nevent: reset\ndata: ${jsonLine(data)}\n`
+    return `id: ${eventId(subscription)}\nevent: reset\ndata: ${jsonLine(data)}\n`
   },
   *pieces(subscription, chunk) {
     const { partition } = chunk
@@ -195,13 +221,14 @@ const EVENTS: StreamFormat = {
     let position = chunk.fromOffset
     for (const [index, record] of records.entries()) {
       subscription.advance(partition, position, (position = records[index + 1]?.offset ?? chunk.nextOffset))
-      yield `id: ${subscription.cursor}\ndata: ${recordJson(subscription.topic.name, partition, record)}\n\n`
+      yield `id: ${eventId(subscription)}\ndata: ${recordJson(subscription.topic.name, partition, record)}\n\n`
     }
     if (records.length > 0) return
     // With no records to send, advance the client's cursor with a bare id. An EventSource stores it without firing an event.
     subscription.advance(partition, position, chunk.nextOffset)
-    yield `id: ${subscription.cursor}\n\n`
+    yield `id: ${eventId(subscription)}\n\n`
   },
+  closing: (data) => `id: ${END_ID}\nevent: end\ndata: ${jsonLine(data)}\n`,
   fail: ({ outgoing }, problem) => outgoing.end(problemEvent(problem)),
 }
 
@@ -222,20 +249,15 @@ function resetDetail(reset: ReadReset): string {
  * Writes records as fast as the client reads, until either side ends. It throws only before the headers are sent. A client that
  * stops reading pauses the stream, and ConnectionTracker eventually disconnects it.
  */
-async function streamRecords(
-  exchange: Exchange,
-  start: ReadStart,
-  ends: ReadonlyMap<number, number> | undefined,
-  format: StreamFormat,
-): Promise<void> {
+async function streamRecords(exchange: Exchange, start: ReadStart, format: StreamFormat): Promise<void> {
   const { incoming, outgoing, options } = exchange
   const ended = exchange.openStream(readNeed(start.topic.name, start.selection))
   ended.throwIfAborted()
   // `onRevoked` can be empty: if the caller loses its read right, the `ended` signal fires first and stops the stream.
-  const wanted = { bytesMax: format.chunkBytesMax, ends, givesUp: false, onRevoked: () => {} }
+  const wanted = { bytesMax: format.chunkBytesMax, givesUp: false, onRevoked: () => {} }
   const subscription = new TopicSubscription(exchange, start, wanted)
   // Only an endless stream stops when the client half-closes the connection. One with end offsets runs to completion.
-  const left = ends === undefined ? disconnectSignal(outgoing) : undefined
+  const left = start.ends === undefined ? disconnectSignal(outgoing) : undefined
   const isOver = (): boolean => outgoing.destroyed || ended.aborted || left?.aborted === true
   const stop = (): void => subscription.stop()
   outgoing.once('close', stop).on('error', () => outgoing.destroy())
@@ -264,7 +286,8 @@ async function streamRecords(
       if (chunk.batches.length > 0) heartbeat.start()
     }
     ended.throwIfAborted()
-    outgoing.end()
+    const end = isOver() ? undefined : subscription.endReason
+    outgoing.end(end && format.closing({ end, cursor: subscription.cursor }))
   } catch (error) {
     format.fail(exchange, describeError(exchange, error))
   } finally {

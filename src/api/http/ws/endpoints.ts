@@ -15,6 +15,7 @@ import {
   selectionShape,
   ticket,
   topicParams,
+  until,
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
@@ -28,12 +29,14 @@ export const SUBSCRIBE_ROUTE = {
   summary: 'Subscribe over WebSocket: each text frame is one record as JSON',
   description:
     'A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a ' +
-    'subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.',
+    'subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. ' +
+    'At `until`, or after the last record of a closed topic, the socket closes with code 1000 and an `EndReason`.',
   request: {
     params: topicParams,
     headers: readAfter,
     query: z.object({
       from,
+      until,
       partition,
       ...selectionShape,
       consistency,

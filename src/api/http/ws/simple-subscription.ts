@@ -16,7 +16,7 @@ import { parseQuery } from '../server/request.ts'
 import { leaderAddress } from '../server/response.ts'
 import { chunkFrames, uncachedFrames, type FrameStyle } from './batch-frames.ts'
 import { SUBSCRIBE_ROUTE } from './endpoints.ts'
-import { closeCodeOf } from './socket/close-code.ts'
+import { CLOSE_CODE, closeCodeOf } from './socket/close-code.ts'
 import type { WebSocketConnection } from './socket/connection.ts'
 import { Flow } from './socket/flow.ts'
 import { textFrame } from './socket/frame.ts'
@@ -27,7 +27,7 @@ const CHUNK_BYTES_MAX = 256 * 1024
 /** A consumer group's subscriber is pinged after this many records. Its pong counts as the ack for all records sent before the ping. */
 const RECORDS_PER_PING = 10
 const ONLY_WITH_GROUP = ['mode', 'member'] as const
-const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const
+const ONLY_WITHOUT_GROUP = ['partition', 'until', 'consistency', 'redirect'] as const
 
 const PARAMETERS = queryNamesOf(SUBSCRIBE_ROUTE)
 const LISTS = listNamesOf(SUBSCRIBE_ROUTE)
@@ -126,6 +126,7 @@ function topicSource(caller: Caller, start: ReadStart, style: FrameStyle): OpenS
       connection,
       credit: undefined,
       encode: (chunk) => chunkFrames(name, chunk, style),
+      onEnd: (reason) => connection.close(CLOSE_CODE.COMPLETE, reason),
       fanOut: caller.options.stages.fanOut,
     })
 }

@@ -1,3 +1,4 @@
+import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
 
 /**
@@ -38,4 +39,29 @@ export function firstRecords(chunk: Chunk, count: number): Chunk {
     left -= available
   }
   return chunk
+}
+
+/** The part of the read between the cursor's position and its end. Undefined if that part is empty. */
+export function chunkFrom(
+  cursor: Pick<Chunk, 'partition' | 'nextOffset'> & { readonly endOffset: number },
+  result: ReadResult,
+  recordsMax: number,
+): Chunk | undefined {
+  const { partition, nextOffset: fromOffset } = cursor
+  const nextOffset = Math.min(result.nextOffset, cursor.endOffset)
+  if (nextOffset <= fromOffset) return undefined
+  let byteLength = 0
+  const batches: CommittedBatch[] = []
+  for (const batch of result.batches) {
+    if (batch.endOffset <= fromOffset || batch.baseOffset >= nextOffset) continue
+    batches.push(batch)
+    byteLength += batch.byteLength
+  }
+  const chunk = { partition, batches, fromOffset, nextOffset, byteLength }
+  return nextOffset - fromOffset > recordsMax ? firstRecords(chunk, recordsMax) : chunk
+}
+
+/** The memory of a batch in bytes, including the objects of the batch and of its decoded records. */
+export function memoryOf({ byteLength, recordCount }: CommittedBatch): number {
+  return byteLength + 300 + recordCount * 200
 }

@@ -3,13 +3,13 @@ import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../resources/connection-account.ts'
 import type { Log, ReadResult } from '../../../services/log/port/log.ts'
 import type { Topics } from '../../../services/metadata/port/topics.ts'
-import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Meter } from '../../../services/access/limits/meter.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isTransient, SynodError } from '../../../base/errors.ts'
-import { firstRecords, type Chunk } from './chunk.ts'
+import { chunkFrom, memoryOf, type Chunk } from './chunk.ts'
+import { finalEnds, isClosedForGood, isStillClosed, ReadEnd, type EndReason, type Ends } from './end.ts'
 import { lostHistory } from './history.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { readerCost, retryDelayMs } from '../log-reads.ts'
@@ -31,8 +31,8 @@ const FREE_CHUNK_BYTES = 2_048
 export interface FollowOptions {
   /** Accounts for the reader's memory: a fixed amount per partition, plus each chunk of records until the next one is requested. */
   readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
-  /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
-  readonly ends: ReadonlyMap<number, number> | undefined
+  /** The end that the reader has named, if any. */
+  readonly ends: Ends | undefined
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
   /** Returns the most records for the next chunk, which may end inside a batch. Smaller chunks alternate faster between partitions. */
@@ -43,11 +43,14 @@ export interface FollowOptions {
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number | undefined
-  /** Reports new partitions and terms. */
-  readonly topics: Pick<Topics, 'watch'>
+  /** Reports new partitions and terms, and whether the topic is closed. */
+  readonly topics: Pick<Topics, 'watch' | 'find'>
   /** Without `ends`, partitions that are added later are read too. */
   readonly isWholeTopic: boolean
-  /** Set for a consumer group, which rewinds its positions itself if a recovery loses records. Other readers get 'history-lost'. */
+  /**
+   * Set for a consumer group, which rewinds its positions itself if a recovery loses records. Other readers get 'history-lost'.
+   * A group's worker also keeps waiting when the topic is closed.
+   */
   readonly isAssigned?: boolean | undefined
 }
 
@@ -74,10 +77,11 @@ interface Ready {
 export class TopicFollower {
   readonly #log: Log
   readonly #options: FollowOptions
-  readonly #abort = new AbortController()
+  readonly #end: ReadEnd
+  #abort = readsController()
   readonly #retryTimers = new Set<Timer>()
   readonly #highWatermarks = new Map<number, number>()
-  readonly #cursors: ReadCursor[] = []
+  readonly #cursors = new Map<number, ReadCursor>()
   readonly #failing = new Set<ReadCursor>()
   /** The time since which reads of all unfinished partitions have been failing, while the consumer was waiting. */
   #unreadableSinceMs: number | undefined
@@ -95,6 +99,9 @@ export class TopicFollower {
   /** The chunk that the consumer has now. */
   #taken: Chunk | undefined
   #claim: Claim | undefined
+  /** The closed topic whose final ends are known or being looked up. */
+  #closed: Topic | undefined
+  #endReason: EndReason | undefined
   #isStopped = false
   #hasLostHistory = false
   #wake: (() => void) | undefined
@@ -107,8 +114,7 @@ export class TopicFollower {
     this.#topic = topic
     this.#options = options
     this.#cost = readerCost(starts.size, options.selection)
-    // Every pending read listens to this signal, so many listeners do not indicate a leak.
-    setMaxListeners(0, this.#abort.signal)
+    this.#end = new ReadEnd(options.ends)
     for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
   }
 
@@ -127,7 +133,15 @@ export class TopicFollower {
     return this.#highWatermarks
   }
 
-  /** The next records of any partition, or undefined at the end or after `stop`. Calls must not overlap. */
+  /** Why `next` has returned undefined, unless the follower was stopped. */
+  get endReason(): EndReason | undefined {
+    return this.#isStopped ? undefined : this.#endReason
+  }
+
+  /**
+   * The next records of any partition, or undefined at the end or after `stop`. After the end of a closed topic, another call waits for
+   * the topic to be reopened. Calls must not overlap.
+   */
   async next(): Promise<Chunk | undefined> {
     invariant(this.#wake === undefined, 'A follower has one consumer.')
     // Restart the timeout for unreadable partitions. No reads start between calls of `next`, so that time must not count.
@@ -145,7 +159,7 @@ export class TopicFollower {
         this.stop()
         throw error
       }
-      if (this.#openCount === 0) return undefined
+      if ((this.#openCount === 0 || this.#end.final !== undefined) && this.#reachesEnd()) return undefined
       this.#startReads()
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
@@ -168,6 +182,13 @@ export class TopicFollower {
     this.#wakeUp()
   }
 
+  #reachesEnd(): boolean {
+    this.#endReason = this.#end.reasonAt((partition) => this.#cursors.get(partition)!.nextOffset)
+    if (this.#endReason === undefined) return false
+    this.#end.final = undefined
+    return true
+  }
+
   /** Reserves this reader's share of the broker's reader pool. Stops and throws 'overloaded' if that is refused. */
   #takeClaim(): void {
     this.#claim?.release()
@@ -187,7 +208,7 @@ export class TopicFollower {
   #open(partition: number, nextOffset: number): void {
     const endOffset = this.#options.ends?.get(partition) ?? Number.POSITIVE_INFINITY
     const cursor = { partition, endOffset, nextOffset, failures: 0 }
-    this.#cursors.push(cursor)
+    this.#cursors.set(partition, cursor)
     if (nextOffset >= endOffset) return
     this.#openCount++
     this.#behind.push(cursor)
@@ -213,7 +234,7 @@ export class TopicFollower {
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
-    const isAlone = this.#cursors.length === 1 && this.#options.selection === undefined
+    const isAlone = this.#cursors.size === 1 && this.#options.selection === undefined
     while (this.#behind.length > 0 && this.#catchUpReads < CATCH_UP_READS_MAX) {
       const cursor = this.#behind.shift()
       if (cursor === undefined) break
@@ -224,6 +245,7 @@ export class TopicFollower {
   async #read(cursor: ReadCursor, waits: boolean): Promise<void> {
     const startedAtMs = this.#options.timers.nowMs()
     const turnRecords = this.#options.turnRecords?.() ?? Infinity
+    const { signal } = this.#abort
     if (!waits) this.#catchUpReads++
     try {
       // Pace each partition's first read. Empty partitions need no I/O, so thousands of such reads would block the event loop.
@@ -235,6 +257,7 @@ export class TopicFollower {
       if (debt !== undefined) await debt
       if (this.#isStopped) return
       const topic = this.#topic
+      const untilOffset = selection && this.#end.aheadOf(cursor.partition, cursor.nextOffset)
       const result = await this.#log.read({
         topic,
         partition: cursor.partition,
@@ -242,16 +265,18 @@ export class TopicFollower {
         recordsMax: Math.min(RECORDS_MAX, turnRecords),
         bytesMax: this.#options.bytesMax,
         waitMs: waits ? WAIT_MS : 0,
-        signal: this.#abort.signal,
+        signal,
         isFollowing: this.#options.ends === undefined,
-        ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX }),
+        ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX, untilOffset }),
       })
       if (this.#isStopped || this.#hasLostHistory) return
       // Read again if the topic began a new term meanwhile, because the result may cover records that the recovery has lost.
-      if (latestTerm(topic) !== latestTerm(this.#topic)) this.#behind.push(cursor)
+      if (signal.aborted || latestTerm(topic) !== latestTerm(this.#topic)) this.#behind.push(cursor)
       else this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
     } catch (error) {
-      if (!this.#isStopped) this.#onError(cursor, error)
+      if (this.#isStopped) return
+      if (signal.aborted) this.#behind.push(cursor)
+      else this.#onError(cursor, error)
     } finally {
       if (!waits) this.#catchUpReads--
       this.#wakeUp()
@@ -310,9 +335,13 @@ export class TopicFollower {
   }
 
   #backOff(cursor: ReadCursor, delayMs: number): void {
+    this.#later(delayMs, () => this.#behind.push(cursor))
+  }
+
+  #later(delayMs: number, retry: () => unknown): void {
     const timer = this.#options.timers.later(() => {
       this.#retryTimers.delete(timer)
-      this.#behind.push(cursor)
+      retry()
       this.#wakeUp()
     }, delayMs)
     this.#retryTimers.add(timer)
@@ -324,6 +353,29 @@ export class TopicFollower {
     if (!this.#hasLostHistory) {
       this.#topic = topic
       this.#grow()
+      this.#end.final = undefined
+      this.#closed = isClosedForGood(topic) && this.#options.isAssigned !== true ? topic : undefined
+      if (this.#closed !== undefined) void this.#findFinalEnds(topic, 1)
+    }
+    this.#wakeUp()
+  }
+
+  async #findFinalEnds(topic: Topic, attempt: number): Promise<void> {
+    if (this.#closed !== topic) return
+    let final: Ends | undefined
+    try {
+      if (await isStillClosed(this.#options.topics, topic))
+        final = await finalEnds(this.#log, topic, this.#cursors.keys())
+    } catch (error) {
+      this.#failure ??= { error }
+    }
+    if (this.#isStopped || this.#closed !== topic) return
+    this.#end.final = final
+    if (final === undefined) this.#later(retryDelayMs(attempt), () => this.#findFinalEnds(topic, attempt + 1))
+    else if (this.#options.selection !== undefined) {
+      // A waiting scan reports its progress only at a match or a timeout. Repeat it with the end as its bound.
+      this.#abort.abort()
+      this.#abort = readsController()
     }
     this.#wakeUp()
   }
@@ -337,7 +389,9 @@ export class TopicFollower {
     this.#readyBytes = 0
     const { isAssigned, isWholeTopic, ends } = this.#options
     if (isAssigned === true) return
-    const positions = new Map(this.#cursors.map(({ partition, nextOffset }) => [partition, nextOffset]))
+    const positions = new Map(
+      [...this.#cursors].map(([partition, { nextOffset }]) => [partition, nextOffset]),
+    )
     const reached = { term: latestTerm(this.#topic), isWholeTopic, positions, firstPartition: 0 }
     const error = lostHistory(topic, reached, ends)
     if (error === undefined) return
@@ -349,8 +403,8 @@ export class TopicFollower {
   #grow(): void {
     const { isWholeTopic, ends, selection } = this.#options
     if (!isWholeTopic || ends !== undefined) return
-    for (const { partition } of this.#topic.partitions.slice(this.#cursors.length)) this.#open(partition, 0)
-    this.#cost = readerCost(this.#cursors.length, selection)
+    for (const { partition } of this.#topic.partitions.slice(this.#cursors.size)) this.#open(partition, 0)
+    this.#cost = readerCost(this.#cursors.size, selection)
   }
 
   #wakeUp(): void {
@@ -360,27 +414,13 @@ export class TopicFollower {
   }
 }
 
-/** The memory of a batch in bytes, including the objects of the batch and of its decoded records. */
-function memoryOf({ byteLength, recordCount }: CommittedBatch): number {
-  return byteLength + 300 + recordCount * 200
+function readsController(): AbortController {
+  const controller = new AbortController()
+  // Every pending read listens to this signal, so many listeners do not indicate a leak.
+  setMaxListeners(0, controller.signal)
+  return controller
 }
 
 function noLeader(partition: number): SynodError {
   return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
-}
-
-/** The part of the read between the cursor's position and its end. Undefined if that part is empty. */
-function chunkFrom(cursor: ReadCursor, result: ReadResult, recordsMax: number): Chunk | undefined {
-  const { partition, nextOffset: fromOffset } = cursor
-  const nextOffset = Math.min(result.nextOffset, cursor.endOffset)
-  if (nextOffset <= fromOffset) return undefined
-  let byteLength = 0
-  const batches: CommittedBatch[] = []
-  for (const batch of result.batches) {
-    if (batch.endOffset <= fromOffset || batch.baseOffset >= nextOffset) continue
-    batches.push(batch)
-    byteLength += batch.byteLength
-  }
-  const chunk = { partition, batches, fromOffset, nextOffset, byteLength }
-  return nextOffset - fromOffset > recordsMax ? firstRecords(chunk, recordsMax) : chunk
 }

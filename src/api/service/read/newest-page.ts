@@ -7,14 +7,12 @@ import { readerCost } from '../log-reads.ts'
 import {
   CONCURRENT_READS_MAX,
   PageReader,
-  untilOffsetOf,
   type Encoded,
   type PageRequest,
   type PartitionPage,
 } from './page.ts'
-import { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
-import { resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
+import { resolveEnds, resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
 
 /** One partition of a page that is read backwards. */
 class Lane {
@@ -58,14 +56,13 @@ class Lane {
 
 /**
  * Reads the records before the target's start, newest first, merging partitions by append time. Once the page's limit on scanning is
- * reached, it uses only records already read. `until`, and the offsets in the result, apply only to a read of a single partition. Errors
+ * reached, it uses only records already read. The offsets in the result apply only to a read of a single partition. Errors
  * include 'invalid-parameter' and 'upgrade-unfinished'.
  */
 export async function readNewestPage<Item extends Encoded>(
   caller: Caller,
   target: ReadTarget,
   request: PageRequest<Item>,
-  until?: string,
 ): Promise<PartitionPage<Item>> {
   const { selection, isWholeTopic } = target
   const { account } = caller
@@ -75,7 +72,7 @@ export async function readNewestPage<Item extends Encoded>(
       "'wait' and order=newest cannot be combined.",
       'No older record will arrive. To wait for new ones, leave out the order.',
     )
-  const lanes = await lanesOf(caller, target, request.freshnessOf, until)
+  const lanes = await lanesOf(caller, target, request.freshnessOf)
   const claims: Claim[] = [account.take('readers', readerCost(lanes.length, selection))]
 
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
@@ -129,18 +126,11 @@ export async function readNewestPage<Item extends Encoded>(
 }
 
 /** Creates the read state of each partition of the page, in the order in which the partitions are first read. */
-async function lanesOf(
-  caller: Caller,
-  target: ReadTarget,
-  freshnessOf: FreshnessOf,
-  until: string | undefined,
-): Promise<Lane[]> {
-  const { topic, selection, cursor } = target
+async function lanesOf(caller: Caller, target: ReadTarget, freshnessOf: FreshnessOf): Promise<Lane[]> {
+  const { until, cursor } = target
   const starts = [...(await resolvePlan(caller, target, freshnessOf, false))]
-  const search = new PositionSearch(caller, topic, selection)
-  const end =
-    until === undefined ? undefined : await untilOffsetOf(search, topic, starts[0]![0], until, freshnessOf)
-  const lanes = starts.map(([partition, offset]) => new Lane(partition, offset, end?.offset ?? 0))
+  const ends = until && (await resolveEnds(caller, target, freshnessOf))
+  const lanes = starts.map(([partition, offset]) => new Lane(partition, offset, ends?.get(partition) ?? 0))
   const first = (cursor?.firstPartition ?? 0) % lanes.length
   return [...lanes.slice(first), ...lanes.slice(0, first)]
 }

@@ -12,12 +12,13 @@ import type { CommittedBatch, StoredRecord } from '../../../services/log/port/re
 import { matcherOf, SCAN_LIMITS } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerCost } from '../log-reads.ts'
-import { confirmRead, cursorAt } from './history.ts'
+import { finalEnds, fixedUntil, isClosedForGood, isStillClosed, ReadEnd, type EndReason } from './end.ts'
+import { confirmRead, cursorAt, withLatestTerms } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
-import { parseFrom, type StartPlan } from './start-position.ts'
-import type { FreshnessOf, ReadTarget } from './start.ts'
+import type { StartPlan } from './start-position.ts'
+import { resolveEnds, type FreshnessOf, type ReadTarget } from './start.ts'
 
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
 export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
@@ -49,6 +50,10 @@ export interface TopicPage<Item> {
   readonly items: readonly Item[]
   /** There was nothing more to read. */
   readonly upToDate: boolean
+  /** Why no later page will have a record, if that is so. */
+  readonly end: EndReason | undefined
+  /** The end that the request has named, as an `until` for the next page. */
+  readonly until: string | undefined
   readonly cursor: string
   /** With a selection: the records that were looked at. */
   readonly scanned: number | undefined
@@ -111,6 +116,10 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   readonly #scanned = { records: 0, bytes: 0 }
   /** When the first read began. A wait resets this, because it does not count as scan time. */
   #startedMs: number | undefined
+  /** Undefined for a read that names no end, while its topic is open. */
+  #end: ReadEnd | undefined
+  /** The topic at the latest `findFinalEnd`, if it was closed. */
+  #closed: Topic | undefined
 
   constructor(caller: Caller, target: ReadTarget, request: PageRequest<Item>) {
     super(request)
@@ -127,6 +136,39 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     return this.#scanned.bytes >= (isLate ? SCAN_LIMITS.bytesInAnyTime : SCAN_LIMITS.bytes)
   }
 
+  get end(): ReadEnd | undefined {
+    return this.#end
+  }
+
+  /** Resolves `until`. Call it before the start is resolved, so that `from=latest&until=latest` is empty. */
+  async findNamedEnd(): Promise<void> {
+    this.#end = new ReadEnd(await resolveEnds(this.#caller, this.#target, this.#request.freshnessOf))
+  }
+
+  /** If the topic is closed by now, looks up its final ends. Returns a promise only then. */
+  findFinalEnd(): Promise<unknown> | undefined {
+    const { plan, until, isWholeTopic } = this.#target
+    const topic = withLatestTerms(this.#caller, this.#target.topic)
+    if (this.#end !== undefined) this.#end.final = undefined
+    this.#closed = isClosedForGood(topic) ? topic : undefined
+    if (this.#closed === undefined) return undefined
+    const end = (this.#end ??= new ReadEnd(undefined))
+    const partitions = isWholeTopic && until === undefined ? topic.partitions.keys() : plan.keys()
+    return finalEnds(this.#caller.log, topic, partitions).then((final) => (end.final = final))
+  }
+
+  /** Call it before `finish`. Only a page that would report a closed topic asks the controller, and only then is there a promise. */
+  confirmEnd(positions: ReadonlyMap<number, number>): Promise<void> | undefined {
+    if (this.endAt(positions) !== 'closed') return undefined
+    return isStillClosed(this.#caller.ports.topics, this.#closed!).then((isClosed) => {
+      if (!isClosed) this.#end!.final = undefined
+    })
+  }
+
+  endAt(positions: ReadonlyMap<number, number>): EndReason | undefined {
+    return this.#end?.reasonAt((partition) => positions.get(partition) ?? 0)
+  }
+
   /** The `scanBytesMax` for each of `count` concurrent scans. */
   scanShare(count: number): number {
     return Math.max(1, Math.ceil((SCAN_LIMITS.bytes - this.#scanned.bytes) / count))
@@ -136,7 +178,16 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   async read(partition: number, fromOffset: number, options: Partial<ReadRequest>): Promise<ReadResult> {
     const { topic, selection } = this.#target
     const freshness = this.#request.freshnessOf(partition)
-    const defaults = { topic, selection, freshness, waitMs: 0, signal: undefined, ...this.remaining }
+    const untilOffset = selection && this.#end?.aheadOf(partition, fromOffset)
+    const defaults = {
+      topic,
+      selection,
+      untilOffset,
+      freshness,
+      waitMs: 0,
+      signal: undefined,
+      ...this.remaining,
+    }
     this.#startedMs ??= this.#caller.options.timers.nowMs()
     const result = await this.#caller.log.read({ partition, fromOffset, ...defaults, ...options })
     this.#scanned.records += result.scanned?.records ?? 0
@@ -145,7 +196,8 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   }
 
   /** Waits for the read scheduler, adds the records that fit, and returns the next offset. `extraBytes` adds to the scheduling cost. */
-  async fill({ partition, fromOffset, untilOffset, result }: PartitionRead, extraBytes = 0): Promise<number> {
+  async fill({ partition, fromOffset, result }: PartitionRead, extraBytes = 0): Promise<number> {
+    const untilOffset = this.#end?.named?.get(partition) ?? Infinity
     const { encode } = this.#request
     const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes)
     this.#caller.checkConnected()
@@ -160,10 +212,22 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     return upTo(result.nextOffset)
   }
 
-  /** Runs a wait. Its signal aborts when the client leaves, the caller loses its right, or the broker shuts down. */
+  /** Runs a wait. Its signal aborts when the client leaves, the caller loses its right, the broker shuts down, or the topic is closed. */
   async whileWaiting<Result>(wait: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    const { signal, release } = this.#caller.interrupt(this.#need, this.#request.left)
-    const result = await wait(signal).finally(release)
+    const { topic } = this.#target
+    const { signal, release, abort } = this.#caller.interrupt(this.#need, this.#request.left)
+    // Ignore a closing that is known already. If its ends could not be found, the client would poll in a busy loop.
+    const unwatch = this.#caller.ports.topics.watch(topic.name, (changed) => {
+      if (changed.id === topic.id && isClosedForGood(changed) && changed.revision !== this.#closed?.revision)
+        abort()
+    })
+    let result: Result
+    try {
+      result = await wait(signal)
+    } finally {
+      release()
+      unwatch()
+    }
     this.#caller.checkConnected()
     this.#startedMs = undefined
     return result
@@ -174,14 +238,23 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     const { topic, selection, isWholeTopic } = this.#target
     confirmRead(this.#caller, this.#need, topic)
     const cursor = cursorAt(topic, { isWholeTopic, positions, firstPartition })
-    return { items: this.items, upToDate, cursor, scanned: selection && this.#scanned.records }
+    const end = this.endAt(positions)
+    const named = this.#end?.named
+    const until = named && fixedUntil(topic, isWholeTopic, named)
+    return {
+      items: this.items,
+      upToDate: upToDate || end !== undefined,
+      end,
+      until,
+      cursor,
+      scanned: selection && this.#scanned.records,
+    }
   }
 }
 
 interface PartitionRead {
   readonly partition: number
   readonly fromOffset: number
-  readonly untilOffset: number
   readonly result: ReadResult
 }
 
@@ -242,30 +315,24 @@ export async function readRecord(
   )
 }
 
-/**
- * Reads a page of one partition with a single call to the log. `until` is the exclusive end, in the same syntax as the start position
- * `from`. Errors include 'overloaded' and ClientGone.
- */
+/** Reads a page of one partition with a single call to the log. Errors include 'overloaded' and ClientGone. */
 export async function readPartitionPage<Item extends Encoded>(
   caller: Caller,
   target: ReadTarget,
   request: PageRequest<Item>,
-  until: string | undefined,
 ): Promise<PartitionPage<Item>> {
-  const { topic, plan, selection } = target
+  const { topic, plan, until, selection } = target
   const page = new PageReader(caller, target, request)
+  if (until !== undefined) await page.findNamedEnd()
   const [partition, start] = onlyPosition(plan)
   const freshness = request.freshnessOf(partition)
   const search = new PositionSearch(caller, topic, selection)
   const fromOffset =
     start.kind === 'offset' ? start.offset : await search.offsetOf(partition, start, freshness)
-  const end =
-    until === undefined
-      ? undefined
-      : await untilOffsetOf(search, topic, partition, until, request.freshnessOf)
-  const untilOffset = end?.offset ?? Infinity
-  const read = (waitMs: number, signal?: AbortSignal) =>
-    page.read(partition, fromOffset, { waitMs, signal, untilOffset: selection && end?.offset })
+  const untilOffset = page.end?.named?.get(partition) ?? Infinity
+  const closing = page.findFinalEnd()
+  if (closing !== undefined) await closing
+  const read = (waitMs: number, signal?: AbortSignal) => page.read(partition, fromOffset, { waitMs, signal })
   const waitThenRead = (signal: AbortSignal) =>
     read(request.waitMs, signal).catch((error: unknown) => {
       if (!signal.aborted || (error instanceof SynodError && error !== signal.reason)) throw error
@@ -273,7 +340,7 @@ export async function readPartitionPage<Item extends Encoded>(
       caller.checkConnected()
       return read(0)
     })
-  const waits = request.waitMs > 0 && fromOffset < untilOffset
+  const waits = request.waitMs > 0 && page.end?.reasonAt(() => fromOffset) === undefined
   const claim = selection && caller.account.take('readers', readerCost(1, selection))
   let result: ReadResult
   try {
@@ -282,14 +349,21 @@ export async function readPartitionPage<Item extends Encoded>(
     claim?.release()
   }
 
-  const nextOffset = await page.fill({ partition, fromOffset, untilOffset, result })
+  const nextOffset = await page.fill({ partition, fromOffset, result })
+  if (waits && page.items.length === 0) await page.findFinalEnd()
   const isComplete =
     page.remaining.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
-  const isFixed = start.kind === 'offset' && end?.isFixed === true
+  const isFixed = start.kind === 'offset' && until?.get(partition)?.kind === 'offset'
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
-  const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result)))
+  const upToDate = nextOffset >= Math.min(untilOffset, knownEnd(result))
+  const positions = new Map([[partition, nextOffset]])
+  const confirming = page.confirmEnd(positions)
+  if (confirming !== undefined) await confirming
+  // An immutable page says nothing that could change, such as whether the topic is closed.
+  const isAtEnd = nextOffset >= untilOffset
   return {
-    ...page.finish(upToDate, new Map([[partition, nextOffset]])),
+    ...page.finish(upToDate, positions),
+    ...(isImmutable && { upToDate: isAtEnd, end: isAtEnd ? 'until' : undefined, until: undefined }),
     partition,
     fromOffset,
     nextOffset,
@@ -297,18 +371,6 @@ export async function readPartitionPage<Item extends Encoded>(
     logStart: result.logStart,
     highWatermark: result.isPartial === true ? undefined : result.highWatermark,
   }
-}
-
-export async function untilOffsetOf(
-  search: PositionSearch,
-  topic: Topic,
-  partition: number,
-  until: string,
-  freshnessOf: FreshnessOf,
-): Promise<{ readonly offset: number; readonly isFixed: boolean }> {
-  const end = parseFrom(until, { topic, partitions: [partition], fallback: 'latest' }).get(partition)!
-  if (end.kind === 'offset') return { offset: end.offset, isFixed: true }
-  return { offset: await search.offsetOf(partition, end, freshnessOf(partition)), isFixed: false }
 }
 
 function onlyPosition(plan: StartPlan): [number, StartPosition] {

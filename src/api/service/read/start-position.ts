@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { parsePastTime } from '../../../base/time/timestamp.ts'
 import type { StartPosition } from '../../../services/log/port/log.ts'
@@ -17,10 +17,12 @@ export interface FromContext {
 }
 
 const FORMS_HINT =
-  'from is one of: an offset like 17 (one partition only, add &partition=0), 0@17,1@12 (partition@next offset, ' +
+  'A position is one of: an offset like 17 (one partition only, add &partition=0), 0@17,1@12 (partition@next offset, ' +
   'the others from the earliest), earliest, latest, -10 (the last 10 of each partition), ' +
   '2026-01-31T12:00:00Z or an age like 2h (the first appended at or after), cursor:… (where another read ended). Try ?from=earliest.'
 
+/** How far the clock of a client may be ahead. */
+const CLOCK_SLACK_MS = 5_000
 const CURSOR_PREFIX = 'cursor:'
 const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
 
@@ -34,8 +36,29 @@ export function parseFrom(text: string | undefined, context: FromContext): Start
   const cursor = cursorIn(word)
   if (cursor !== undefined) return cursorPositions(cursor, context)
   if (word.startsWith('-')) return everywhere(context, { kind: 'last', count: parseCount(word) })
-  if (word.includes('@')) return parsePositions(word, context)
+  if (word.includes('@')) return parsePositions(word, context, 'earliest')
   return parseSingleOffset(word, context)
+}
+
+/**
+ * Parses `until`, which has the forms of `from`. A list of offsets ends the partitions that it leaves out at `context.fallback`. Errors:
+ * 'invalid-offset', 'invalid-cursor'.
+ */
+export function parseUntil(text: string, context: FromContext): StartPlan {
+  // A future time would resolve to the present end, and the reader would miss the records in between.
+  if ((parsePastTime(text) ?? 0) > Date.now() + CLOCK_SLACK_MS)
+    throw new SynodError('invalid-offset', `until=${text} lies in the future.`, {
+      hint: 'A read finds its end when it starts. Use until=latest, or leave it out to follow the topic.',
+    })
+  try {
+    return text.includes('@') ? parsePositions(text, context, context.fallback) : parseFrom(text, context)
+  } catch (error) {
+    // These codes tell a client to move its start, which would not help.
+    if (!hasCode(error, 'topic-deleted') && !hasCode(error, 'history-lost')) throw error
+    throw new SynodError('invalid-cursor', `The end of this read no longer exists. ${error.message}`, {
+      hint: 'Name another end, such as until=latest.',
+    })
+  }
 }
 
 /** The `from` that continues at a cursor. */
@@ -58,7 +81,7 @@ function everywhere(context: FromContext, position: StartPosition): StartPlan {
 
 function parseSingleOffset(word: string, context: FromContext): StartPlan {
   const offset = wholeNumber(word)
-  if (offset === undefined) throw invalid(`'${shown(word)}' is not a valid start position.`)
+  if (offset === undefined) throw invalid(`'${shown(word)}' is not a valid position.`)
   if (context.partitions.length > 1) {
     throw invalid(
       `The offset ${offset} does not say which of ${context.partitions.length} partitions is meant.`,
@@ -67,9 +90,9 @@ function parseSingleOffset(word: string, context: FromContext): StartPlan {
   return everywhere(context, { kind: 'offset', offset })
 }
 
-function parsePositions(word: string, context: FromContext): StartPlan {
+function parsePositions(word: string, context: FromContext, unlisted: FromContext['fallback']): StartPlan {
   const plan = new Map<number, StartPosition>(
-    context.partitions.map((partition) => [partition, { kind: 'earliest' }]),
+    context.partitions.map((partition) => [partition, { kind: unlisted }]),
   )
   const named = new Set<number>()
   for (const position of word.split(',')) {

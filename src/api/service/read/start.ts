@@ -9,10 +9,11 @@ import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
 import { findPartition, findTopic, findTopicWith } from '../topics.ts'
 import type { Cursor } from './cursor.ts'
+import type { Ends } from './end.ts'
 import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { cursorIn, fromCursor, isCursor, parseFrom, type StartPlan } from './start-position.ts'
+import { cursorIn, fromCursor, isCursor, parseFrom, parseUntil, type StartPlan } from './start-position.ts'
 
 /** How long to retry resolving a start position: as long as a write waits for a leader. The client can then try another broker. */
 const RETRY_FOR_MS = 1_500
@@ -28,7 +29,11 @@ export interface TargetRequest {
   readonly partitions: readonly number[] | undefined
   /** The start position as the client wrote it, such as `earliest`, `-10`, `0@17,1@12`, a time or `cursor:…`. */
   readonly from: string | undefined
+  /** The default for `from`. With `until`, a read begins at its far end instead. */
   readonly fallback: 'earliest' | 'latest'
+  /** The end position (exclusive), in the forms of `from`. */
+  readonly until?: string | undefined
+  readonly isBackward?: boolean | undefined
   /** The selection as the caller sent it. */
   readonly selection?: Selection | undefined
 }
@@ -37,6 +42,8 @@ export interface TargetRequest {
 export interface ReadTarget {
   readonly topic: Topic
   readonly plan: StartPlan
+  /** Where the read ends in each partition, if it has named an end. */
+  readonly until?: StartPlan | undefined
   /** True if the request named no partition. Partitions that are added later are then read too. */
   readonly isWholeTopic: boolean
   /** The cursor that the start positions come from, if any. */
@@ -54,26 +61,36 @@ export type ReadReset =
 export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | 'selection'> {
   /** The next offset of each partition. */
   readonly positions: ReadonlyMap<number, number>
+  readonly ends?: Ends | undefined
   readonly reset?: ReadReset | undefined
 }
 
 /** Authorizes a read, finds its topic, and parses its selection and start position. An unknown partition is 'partition-not-found'. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
-  const { topicName, from, fallback } = request
+  const { topicName, from, isBackward = false } = request
   const selection = allowedSelection(caller, topicName, request.selection)
   const highest = request.partitions?.reduce((a, b) => Math.max(a, b), 0) ?? 0
   let topic = await findTopicWith(caller, topicName, highest)
   const cursor = cursorIn(from)
   // A cursor from another broker may refer to a term or to partitions that this broker has not learned yet.
-  const isNewer =
-    cursor !== undefined &&
-    (survivingEnd(topic, cursor.term, 0) === undefined ||
-      Math.max(...cursor.positions.keys()) >= topic.partitions.length)
-  if (isNewer) topic = await findTopic(caller, topicName, { linearizable: true })
+  const isNewer = (given: Cursor | undefined) =>
+    given !== undefined &&
+    (survivingEnd(topic, given.term, 0) === undefined ||
+      Math.max(...given.positions.keys()) >= topic.partitions.length)
+  if (isNewer(cursor) || isNewer(cursorIn(request.until)))
+    topic = await findTopic(caller, topicName, { linearizable: true })
   const named = request.partitions?.map((partition) => findPartition(topic, partition))
-  const plan = parseFrom(from, { topic, partitions: named ?? [...topic.partitions.keys()], fallback })
-  caller.meter.payPartitions(plan.size)
-  return { topic, plan, isWholeTopic: named === undefined, cursor, selection }
+  const partitions = named ?? [...topic.partitions.keys()]
+  const [first, last] = isBackward ? (['latest', 'earliest'] as const) : (['earliest', 'latest'] as const)
+  const plan = parseFrom(from, {
+    topic,
+    partitions,
+    fallback: request.until === undefined ? request.fallback : first,
+  })
+  const until =
+    request.until === undefined ? undefined : parseUntil(request.until, { topic, partitions, fallback: last })
+  caller.meter.payPartitions(plan.size + (until?.size ?? 0))
+  return { topic, plan, until, isWholeTopic: named === undefined, cursor, selection }
 }
 
 /**
@@ -88,7 +105,19 @@ export async function resolveStart(
 ): Promise<ReadStart> {
   const { topic, isWholeTopic, selection } = target
   caller.authorize(readNeed(topic.name, selection))
-  return { topic, isWholeTopic, selection, positions: await resolvePlan(caller, target, freshnessOf) }
+  const ends = target.until && (await resolveEnds(caller, target, freshnessOf))
+  return {
+    topic,
+    isWholeTopic,
+    selection,
+    ends,
+    positions: await resolvePlan(caller, target, freshnessOf, ends ?? true),
+  }
+}
+
+/** Resolves `until` to offsets, for an authorized caller. An offset may lie beyond the log: the read then waits for it. */
+export function resolveEnds(caller: Caller, target: ReadTarget, freshnessOf?: FreshnessOf): Promise<Ends> {
+  return resolvePlan(caller, { ...target, plan: target.until! }, freshnessOf, false)
 }
 
 /** Like `resolveStart`, but a cursor continues after the records that were trimmed. A trimmed explicit offset is still an error. */
@@ -105,6 +134,7 @@ export async function resumeStart(
   }
   const { topic, isWholeTopic, plan, selection } = target
   const positions = new Map<number, number>()
+  const ends = target.until && (await resolveEnds(caller, target, freshnessOf))
   let lost = 0
   for (const [partition, position] of plan) {
     invariant(position.kind === 'offset', 'A cursor holds offsets.')
@@ -112,18 +142,20 @@ export async function resumeStart(
       caller,
       { topic, plan: new Map([[partition, position]]) },
       freshnessOf,
+      ends ?? true,
     ).then(
       () => position.offset,
       (error: unknown) => offsetAfterTrim(error, position.offset),
     )
     positions.set(partition, offset)
-    lost += offset - position.offset
+    lost += Math.max(0, Math.min(offset, ends?.get(partition) ?? offset) - position.offset)
   }
   return {
     topic,
     isWholeTopic,
     selection,
     positions,
+    ends,
     reset: lost === 0 ? undefined : { reason: 'offset-trimmed', lost },
   }
 }
@@ -150,16 +182,23 @@ export async function resumeOrRestart(
   }
 }
 
-/** Resolves start positions to offsets, for an authorized caller. Pages turn off `checksOffsets`, as their own read validates them. */
+/**
+ * Resolves start positions to offsets, for an authorized caller. Pages turn off `checksOffsets`, as their own read validates them. Given
+ * the read's ends, it does not check a partition that is finished, because a trim there loses nothing.
+ */
 export async function resolvePlan(
   caller: Caller,
   { topic, plan, selection }: Pick<ReadTarget, 'topic' | 'plan' | 'selection'>,
   freshnessOf?: FreshnessOf,
-  checksOffsets = true,
+  checksOffsets: boolean | Ends = true,
 ): Promise<ReadonlyMap<number, number>> {
   const { account, log, options } = caller
   const search = new PositionSearch(caller, topic, selection)
-  const waiting = [...plan].filter(([, { kind }]) => checksOffsets || kind !== 'offset')
+  const waiting = [...plan].filter(
+    ([partition, position]) =>
+      position.kind !== 'offset' ||
+      (typeof checksOffsets === 'boolean' ? checksOffsets : checksOffsets.get(partition) !== position.offset),
+  )
   const claim = account.take('readers', waiting.length)
   const offsets = new Map<number, number>()
   for (const [partition, position] of plan)

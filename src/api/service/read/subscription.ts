@@ -4,15 +4,13 @@ import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, UNREADABLE_MS_MAX } from '../log-reads.ts'
 import type { Chunk } from './chunk.ts'
+import { fixedUntil, type EndReason, type Ends } from './end.ts'
 import { TopicFollower, type FollowOptions } from './follower.ts'
 import { cursorAt } from './history.ts'
 import { readNeed } from './key-readers.ts'
-import type { StartPlan } from './start-position.ts'
-import { resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
+import type { ReadStart } from './start.ts'
 
 export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords' | 'isAssigned'> {
-  /** The offset at which each partition stops. Without it, the subscription follows forever. */
-  readonly ends?: ReadonlyMap<number, number> | undefined
   /** Fail if no partition is readable for `UNREADABLE_MS_MAX`, for clients that would then try another broker. */
   readonly givesUp: boolean
   /** The caller has lost its right, and the subscription has stopped. Records that it returned earlier must not be sent. */
@@ -32,13 +30,18 @@ export class TopicSubscription {
   readonly #options: SubscriptionOptions
   readonly #isWholeTopic: boolean
   readonly #selection: Selection | undefined
+  readonly #ends: Ends | undefined
+  /** The end that the reader has named, as an `until` for its next connection. */
+  readonly until: string | undefined
   readonly #positions: Map<number, number>
   readonly #unwatch: () => void
   #follower: TopicFollower
   #isStopped = false
 
   constructor(caller: Caller, start: ReadStart, options: SubscriptionOptions) {
-    const { topic, isWholeTopic, positions, selection } = start
+    const { topic, isWholeTopic, positions, selection, ends } = start
+    this.#ends = ends
+    this.until = ends && fixedUntil(topic, isWholeTopic, ends)
     this.#selection = selection
     this.#caller = caller
     this.#options = options
@@ -59,7 +62,7 @@ export class TopicSubscription {
 
   /** The next offset of each partition, as far as `advance` has reported. A partition that was added begins at 0. */
   get positions(): ReadonlyMap<number, number> {
-    const count = this.#isWholeTopic ? this.topic.partitions.length : 0
+    const count = this.#isWholeTopic && this.#ends === undefined ? this.topic.partitions.length : 0
     for (let added = 0; this.#positions.size < count; added++)
       if (!this.#positions.has(added)) this.#positions.set(added, 0)
     return this.#positions
@@ -73,6 +76,11 @@ export class TopicSubscription {
   /** The high watermark of each partition at its last read. */
   get highWatermarks(): ReadonlyMap<number, number> {
     return this.#follower.highWatermarks
+  }
+
+  /** Why `next` has returned undefined. It is undefined after `stop`, so an interrupted subscription never seems complete. */
+  get endReason(): EndReason | undefined {
+    return this.#follower.endReason
   }
 
   /** The next records of any partition, or undefined at the end or after `stop`. After 'offset-trimmed', `skipTrimmed` can continue. */
@@ -95,7 +103,7 @@ export class TopicSubscription {
     const partition = this.#follower.failedPartition
     if (partition === undefined || this.#isStopped) throw error
     const fromOffset = this.#positions.get(partition) ?? 0
-    const logStart = offsetAfterTrim(error, fromOffset)
+    const logStart = Math.min(offsetAfterTrim(error, fromOffset), this.#ends?.get(partition) ?? Infinity)
     this.advance(partition, fromOffset, logStart)
     this.#follower = this.#follow(this.topic, this.positions)
     return { partition, fromOffset, lost: logStart - fromOffset }
@@ -109,10 +117,10 @@ export class TopicSubscription {
 
   #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {
     const { log, account, meter, ports, options } = this.#caller
-    const { bytesMax, turnRecords, ends, givesUp, isAssigned } = this.#options
+    const { bytesMax, turnRecords, givesUp, isAssigned } = this.#options
     return new TopicFollower(log, topic, positions, {
       account,
-      ends,
+      ends: this.#ends,
       bytesMax,
       turnRecords,
       selection: this.#selection,
@@ -124,16 +132,6 @@ export class TopicSubscription {
       isAssigned,
     })
   }
-}
-
-/** The current end of each partition, for a subscription that stops there. */
-export async function currentEnds(
-  caller: Caller,
-  target: ReadTarget,
-  freshnessOf: FreshnessOf,
-): Promise<ReadonlyMap<number, number>> {
-  const plan: StartPlan = new Map([...target.plan.keys()].map((partition) => [partition, { kind: 'latest' }]))
-  return (await resolveStart(caller, { ...target, plan }, freshnessOf)).positions
 }
 
 /** How far a subscriber is behind, as sums over its partitions. */

@@ -24,16 +24,23 @@ export async function readTopicPage<Item extends Encoded>(
 ): Promise<TopicPage<Item>> {
   const { topic, cursor, selection } = target
   const page = new PageReader(caller, target, request)
+  if (target.until !== undefined) await page.findNamedEnd()
+  const closing = page.findFinalEnd()
+  if (closing !== undefined) await closing
   const positions = new Map(await resolvePlan(caller, target, request.freshnessOf, false))
   const first = cursor?.firstPartition ?? 0
   const round: Round = { topic, selection, positions, firstPartition: first < positions.size ? first : 0 }
   const claim = caller.account.take('readers', readerCost(positions.size, selection))
   try {
     let upToDate = await readRounds(page, round)
-    if (page.items.length === 0 && request.waitMs > 0 && (upToDate || !page.isSpent)) {
+    const waits = page.items.length === 0 && request.waitMs > 0 && page.endAt(positions) === undefined
+    if (waits && (upToDate || !page.isSpent)) {
       await page.whileWaiting((signal) => awaitAny(caller, page, round, request.waitMs, signal))
+      await page.findFinalEnd()
       upToDate = await readRounds(page, round)
     }
+    const confirming = page.confirmEnd(positions)
+    if (confirming !== undefined) await confirming
     return page.finish(upToDate, positions, round.firstPartition)
   } finally {
     claim.release()
@@ -48,11 +55,18 @@ interface Round {
   firstPartition: number
 }
 
+/** Whether the partition is read up to the end that the request has named. */
+function isFinished(page: PageReader<Encoded>, { positions }: Round, partition: number): boolean {
+  return positions.get(partition)! >= (page.end?.named?.get(partition) ?? Infinity)
+}
+
 /** Reads the partitions, a few at a time, until the page is full or has scanned enough. Returns true if nothing is left to read. */
 async function readRounds(page: PageReader<Encoded>, round: Round): Promise<boolean> {
   const { topic, selection, positions, firstPartition } = round
   const count = positions.size
-  const order = Array.from({ length: count }, (_, index) => (firstPartition + index) % count)
+  const order = Array.from({ length: count }, (_, index) => (firstPartition + index) % count).filter(
+    (partition) => !isFinished(page, round, partition),
+  )
   let upToDate = true
   let hasMore = false
   for (const [index, some] of inParts(order, CONCURRENT_READS_MAX).entries()) {
@@ -67,10 +81,11 @@ async function readRounds(page: PageReader<Encoded>, round: Round): Promise<bool
       const partition = some[at]!
       const fromOffset = positions.get(partition)!
       const countBefore = page.items.length
-      const next = await page.fill({ partition, fromOffset, untilOffset: Infinity, result }, PARTITION_BYTES)
+      const next = await page.fill({ partition, fromOffset, result }, PARTITION_BYTES)
       positions.set(partition, next)
-      upToDate &&= next >= knownEnd(result)
-      hasMore ||= next > fromOffset && next < result.highWatermark
+      const isOpen = !isFinished(page, round, partition)
+      upToDate &&= !isOpen || next >= knownEnd(result)
+      hasMore ||= isOpen && next > fromOffset && next < result.highWatermark
       if (!page.isFull) continue
       // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
       round.firstPartition = page.items.length > countBefore ? (partition + 1) % count : partition
@@ -109,9 +124,11 @@ async function awaitAny(
   const reads: Promise<void>[] = []
   let unwatch: (() => void) | undefined
   await new Promise<unknown>((end) => {
-    for (const partition of positions.keys()) reads.push(wait(partition).then(end, end))
+    for (const partition of positions.keys())
+      if (!isFinished(page, round, partition)) reads.push(wait(partition).then(end, end))
     unwatch = ports.topics.watch(round.topic.name, (changed) => {
       if (changed.id !== round.topic.id || changed.partitions.length <= positions.size) return
+      if (page.end?.named !== undefined) return
       round.topic = changed
       for (const { partition } of changed.partitions.slice(positions.size)) {
         positions.set(partition, 0)

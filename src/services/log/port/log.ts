@@ -31,6 +31,11 @@ export interface Log {
     freshness?: Freshness,
     holder?: Holder,
   ): Promise<number>
+  /**
+   * Seals a partition of a closed topic, and returns an offset that no record reaches until the topic is reopened. It lies beyond the
+   * high watermark while a transaction is open. Errors: those of an append, and 'replica-behind' if the topic has been reopened.
+   */
+  finalEnd(topic: Topic, partition: number): Promise<number>
   /** The Kafka producers that the partition's leader remembers. Errors: 'no-leader', 'no-quorum'. */
   producers(topic: Topic, partition: number, holder?: Holder): Promise<readonly KafkaProducer[]>
   /** The partition's leader as far as this broker knows. It is only a hint. */

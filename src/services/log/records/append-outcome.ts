@@ -56,15 +56,15 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
       throw new SynodError(
         'idempotency-key-reused',
         'This Idempotency-Key was already used for a different request.',
-        {
-          hint: 'Use a new key for each new request. Reuse a key only to retry the same request.',
-        },
+        { hint: 'Use a new key for each new request. Reuse a key only to retry the same request.' },
       )
     case 'offset-mismatch':
       throw new SynodError('offset-mismatch', `The next offset is ${result.highWatermark}.`, {
         hint: `Read up to ${result.highWatermark}, then send again with Expected-Offset: ${result.highWatermark}.`,
         facts: { highWatermark: result.highWatermark },
       })
+    case 'sealed':
+      throw topicClosed()
     case 'transaction-ended':
     case 'too-many-transactions':
       throw participationError(result.kind)
@@ -73,4 +73,9 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
     case 'control':
       throw new SynodError('internal', 'The batch could not be read back.')
   }
+}
+
+function topicClosed(): SynodError {
+  const hint = 'Open it with PATCH /v1/topics/{topic} {"config":{"closed":false}}.'
+  return new SynodError('topic-closed', 'The topic is closed and accepts no records.', { hint })
 }

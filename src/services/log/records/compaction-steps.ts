@@ -60,6 +60,10 @@ interface StepFields {
   readonly restore: { readonly segment: Uint8Array }
   /** Forgets the Kafka producers whose last batch is older than this epoch time. It is not part of a round. */
   readonly forget: { readonly beforeMs: number }
+  /** The topic is closed at this revision, so the partition takes no more records (../DESIGN.md#the-end-of-a-closed-topic). */
+  readonly seal: { readonly revision: number }
+  /** The topic is open again at this revision. Of all `seal` and `unseal` steps, the one with the highest revision counts. */
+  readonly unseal: { readonly revision: number }
 }
 
 export type CompactionStep = {
@@ -69,7 +73,17 @@ export type CompactionStep = {
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
 /** A step's second byte is the index of its kind in this list. That byte is stored on disk, so only add to the end. */
-export const STEP_KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore', 'forget'] as const
+export const STEP_KINDS = [
+  'begin',
+  'copy',
+  'activate',
+  'free',
+  'hide',
+  'restore',
+  'forget',
+  'seal',
+  'unseal',
+] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
   begin: ROUND_PLAN,
@@ -79,6 +93,8 @@ const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> }
   hide: struct({ beforeOffset: u64 }),
   restore: struct({ segment: remainingBytes }),
   forget: struct({ beforeMs: u64 }),
+  seal: struct({ revision: u64 }),
+  unseal: struct({ revision: u64 }),
 }
 
 export function isCompactionStep(body: Uint8Array): boolean {

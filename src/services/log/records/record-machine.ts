@@ -31,7 +31,7 @@ import { nextAppendTime, TimeSteps } from './time-steps.ts'
 export type AppliedBatch =
   | ({ readonly kind: 'appended' } & BatchLocation)
   | Exclude<DuplicateVerdict, { readonly kind: 'append' }>
-  | { readonly kind: WriteRefusal }
+  | { readonly kind: WriteRefusal | 'sealed' }
   /** A marker. `baseOffset` is the offset that it took, if any. */
   | { readonly kind: 'marked'; readonly baseOffset: number | undefined }
   | { readonly kind: 'restored'; readonly baseOffset: number }
@@ -56,6 +56,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   readonly #shownFrom = new Cell(this.stored, 3, u64, 0)
   readonly #hiddenBelow = new Cell(this.stored, 7, u64, 0)
   readonly #restoredBelow = new Cell(this.stored, 13, u64, 0)
+  readonly #sealedAt = new Cell(this.stored, 14, u64, 0)
+  readonly #unsealedAt = new Cell(this.stored, 15, u64, 0)
   #location: BatchLocation | undefined
 
   /** `window` limits how long idempotency keys are remembered. It must be the same on every replica, and must never change. */
@@ -108,7 +110,13 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
    * restore request, could otherwise append old records after newly produced ones.
    */
   get takesCopies(): boolean {
-    return this.#nextOffset === this.#restoredBelow.value
+    return this.#nextOffset === this.#restoredBelow.value && this.sealedAt === undefined
+  }
+
+  /** The revision of the topic at which the partition was sealed. Undefined while it takes records. */
+  get sealedAt(): number | undefined {
+    const revision = this.#sealedAt.value
+    return revision > 0 && revision > this.#unsealedAt.value ? revision : undefined
   }
 
   get producerCount(): number {
@@ -180,6 +188,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     if (transaction !== undefined && isMarker(transaction)) return this.#applyMarker(transaction, slot)
     const verdict = decideAppend(this, batch, appendedAtMs)
     if (verdict.kind === 'duplicate') this.#rememberRepeatedWork(batch, slot, verdict.appendedAtMs)
+    else if (this.sealedAt !== undefined) return { kind: 'sealed' }
     if (verdict.kind !== 'append') return verdict
     const refusal = transaction && this.transactions.refusal(transaction)
     if (refusal !== undefined) return { kind: refusal }
@@ -238,6 +247,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     const step = decodeStep(body)
     if (step.kind === 'restore') return this.#applySegment(step.segment, slot)
     if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
+    else if (step.kind === 'seal') this.#sealedAt.raise(step.revision)
+    else if (step.kind === 'unseal') this.#unsealedAt.raise(step.revision)
     else if (step.kind === 'forget')
       for (const id of this.idleProducers(step.beforeMs)) this.#producers.delete(id)
     else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })

@@ -127,7 +127,10 @@ export class Rounds {
   }
 
   /** Applies a compaction step. `at` has the slot of the step's entry, and the log's end offset at that slot. */
-  apply(step: Exclude<CompactionStep, { kind: 'hide' | 'restore' | 'forget' }>, at: RoundStart): void {
+  apply(
+    step: Exclude<CompactionStep, { kind: 'hide' | 'restore' | 'forget' | 'seal' | 'unseal' }>,
+    at: RoundStart,
+  ): void {
     const state = this.state
     switch (step.kind) {
       case 'begin':

@@ -9,6 +9,7 @@ import {
 import type { CommittedBatch } from '../port/record.ts'
 import type { HeldBack, Marker, Participant, TransactionRef } from '../port/transaction.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
+import type { Topic } from '../../../base/topic.ts'
 import type { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
@@ -34,12 +35,14 @@ import type { Erased, Erasure } from '../compaction/round.ts'
 import { encodeStep, isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
 import { CommittedRecords } from './committed-records.ts'
 import type { TimestampBlock } from '../records/timestamp-index.ts'
+import { Sealing } from './sealing.ts'
 import { WaitingReaders } from './waiting-readers.ts'
 
 /** Shared by all partitions of a broker. */
 interface RecordResources extends CleanupResources {
   readonly batches: BatchSource
   readonly time: RecordTime
+  readonly topicOf: (group: GroupId) => Topic | undefined
   /** Called when a replica opens, and when the settings of its topic change. */
   readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
 }
@@ -64,7 +67,7 @@ export class Partition implements HostedGroup, Participant {
   readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** The constructor options that are needed later. Keeping all options would hold the recovered entries and rows in memory. */
-  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
+  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'topicOf' | 'configureKeys'>
   readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
   readonly #readers: WaitingReaders
@@ -82,7 +85,7 @@ export class Partition implements HostedGroup, Participant {
     this.group = options.group
     this.#self = options.self.broker
     const { host, batches, time, config, applied } = options
-    this.#shared = { host, time, configureKeys: options.configureKeys }
+    this.#shared = { host, time, topicOf: options.topicOf, configureKeys: options.configureKeys }
     this.#config = config
     const machine = (this.#machine = new RecordMachine(config))
     this.#bounds = new LogBounds(machine, this)
@@ -200,6 +203,11 @@ export class Partition implements HostedGroup, Participant {
     return this.#rates
   }
 
+  /** Created for each use, because few partitions are ever sealed. */
+  get sealing(): Sealing {
+    return new Sealing(this.#machine, this.replica, this.#shared.topicOf(this.group))
+  }
+
   configure(config: TopicConfig): void {
     this.replica.paxos.configure(tuningOf(config))
     this.#ownLag.configure(tuningOf(config))
@@ -223,6 +231,7 @@ export class Partition implements HostedGroup, Participant {
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
     this.appends.enter()
     try {
+      if (this.#machine.sealedAt !== undefined) this.sealing.unsealIfReopened(timeoutMs)
       if (acks === 'majority') return this.#receiptOf((await this.replica.propose(proposal)).result)
       return await this.#onAllInSync(() => this.replica.propose(proposal), timeoutMs)
     } finally {
@@ -266,6 +275,7 @@ export class Partition implements HostedGroup, Participant {
   }
 
   #receiptOf(result: AppliedBatch): AppendReceipt {
+    if (result.kind === 'sealed') this.sealing.checkRefusal()
     const receipt = outcomeOf(result, this.#self)
     return (receipt.baseOffset ?? 0) < this.#machine.transactions.firstOpenOffset
       ? receipt

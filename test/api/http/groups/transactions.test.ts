@@ -122,7 +122,7 @@ test('POST /v1/transactions @long', async (suite) => {
     const client = createSynodClient(url, { WebSocket })
     const readers = [
       client.subscribe(a, { from: 'earliest' }),
-      client.stream(a, { follow: true }),
+      client.stream(a, { until: '0@100' }),
       ...GROUP_MODES.map((mode) => client.consume(a, { group: mode, mode })),
     ]
     const firsts = readers.map(async (records) => {

@@ -101,7 +101,7 @@ test('a failure is an event after the headers, and a status before them @long', 
   ports.log.beforeRead = () => undefined
   await refused('invalid-cursor', 'GET', EVENTS, { headers: { 'Last-Event-ID': 'x' } })
   await refused('offset-out-of-range', 'GET', `${EVENTS}?from=0@9`)
-  await refused('unknown-parameter', 'GET', `${EVENTS}?follow=false`)
+  await refused('unknown-parameter', 'GET', `${EVENTS}?limit=1`)
 })
 
 test('an EventSource gets transient failures as events, and permanent ones as a status @long', async (t) => {

@@ -8,7 +8,7 @@ const READS = [
   '/v1/topics/t/partitions/0/records',
   '/v1/topics/t/partitions/0/records/0',
   '/v1/topics/t/records',
-  '/v1/topics/t/stream?follow=false&from=0@0',
+  '/v1/topics/t/stream?until=latest&from=0@0',
 ]
 
 function withQuery(path: string, query: string): string {

@@ -71,8 +71,8 @@ test('the cursor of a page works with every read endpoint @long', async (t) => {
   const { cursor } = (await api.get(`${RECORDS}?limit=2`)).body as Page
   const rest = (await api.get(`${RECORDS}?from=cursor:${cursor}`)).body as Page
   assert.deepEqual(pluck(rest.records, 'offset'), [2])
-  const lines = await (await fetch(`${url}/v1/topics/t/stream?follow=false&from=cursor:${cursor}`)).text()
-  assert.equal((JSON.parse(lines) as { offset: number }).offset, 2)
+  const lines = await (await fetch(`${url}/v1/topics/t/stream?until=latest&from=cursor:${cursor}`)).text()
+  assert.equal((JSON.parse(lines.split('\n')[0]!) as { offset: number }).offset, 2)
   const offsets = await call('GET', `/v1/topics/t/partitions/0/offsets?at=cursor:${cursor}`)
   assert.equal((offsets.json() as { offset: number }).offset, 2)
 })
@@ -116,7 +116,7 @@ test('a complete page between two offsets has an ETag and no live fields @long',
   assert.match(etag, /^"[^"]+"$/)
   assert.equal(first.headers.get('cache-control'), 'no-cache')
   assert.equal(first.headers.get('vary'), 'Origin')
-  assert.deepEqual(Object.keys(first.json() as Page), ['records', 'nextOffset', 'upToDate', 'cursor'])
+  assert.deepEqual(Object.keys(first.json() as Page), ['records', 'nextOffset', 'upToDate', 'end', 'cursor'])
   await ports.log.put(topic, 0, [{ value: 'more' }])
   const again = await call('GET', `${RECORDS}?from=2&until=5`)
   assert.deepEqual(again.bytes, first.bytes)
@@ -197,7 +197,7 @@ test('invalid parameters are rejected @long', async (t) => {
     'wait=5',
     'wait=60001ms',
     'wait=-1',
-    'wait=1m',
+    'wait=2m',
     'limit=1&limit=2',
   ])
     await api.get(`${RECORDS}?${query}`).expect(problem('invalid-parameter'))

@@ -63,12 +63,12 @@ test('follows from the latest record by default, and the headers come at once', 
   )
 })
 
-test('follow=false begins at the earliest record and ends at what was readable then @long', async (t) => {
+test('until=latest begins at the earliest record and ends at what was readable then @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('t', 2)
   for (let index = 0; index < 250; index++) await server.ports.log.put(topic, index % 2, text(`${index}`))
-  const body = await (await fetch(`${server.url}/t/stream?follow=false`)).text()
-  const lines = linesOf(body)
+  const body = await (await fetch(`${server.url}/t/stream?until=latest`)).text()
+  const lines = linesOf(body).slice(0, -1)
   assert.equal(lines.length, 250)
   for (const partition of [0, 1]) {
     assert.deepEqual(
@@ -79,11 +79,12 @@ test('follow=false begins at the earliest record and ends at what was readable t
       upTo(125),
     )
   }
-  assert.equal(await (await fetch(`${server.url}/t/stream?follow=false&from=latest`)).text(), '')
-  const last = linesOf(await (await fetch(`${server.url}/t/stream?follow=false&from=-2&partition=1`)).text())
-  assert.deepEqual(pluck(last, 'offset'), [123, 124])
+  const onlyEnd = /^\{"end":"until","cursor":"[\w-]+"\}\n$/
+  assert.match(await (await fetch(`${server.url}/t/stream?until=latest&from=latest`)).text(), onlyEnd)
+  const last = linesOf(await (await fetch(`${server.url}/t/stream?until=latest&from=-2&partition=1`)).text())
+  assert.deepEqual(pluck(last.slice(0, -1), 'offset'), [123, 124])
   await server.ports.topics.add('empty')
-  assert.equal(await (await fetch(`${server.url}/empty/stream?follow=false`)).text(), '')
+  assert.match(await (await fetch(`${server.url}/empty/stream?until=latest`)).text(), onlyEnd)
 })
 
 test('rejects an invalid request before the response starts @long', async (t) => {
@@ -94,7 +95,7 @@ test('rejects an invalid request before the response starts @long', async (t) =>
   for (const [path, status, code] of [
     ['order/stream', 404, 'topic-not-found'],
     ['orders/stream?from=17', 400, 'invalid-offset'],
-    ['orders/stream?follow=maybe', 400, 'invalid-parameter'],
+    ['orders/stream?until=maybe', 400, 'invalid-offset'],
     ['orders/stream?form=earliest', 400, 'unknown-parameter'],
     ['orders/stream?partition=5', 404, 'partition-not-found'],
     ['orders/stream?from=0@2', 410, 'offset-trimmed'],

@@ -70,7 +70,7 @@ test('a half-closed client gets its response, but long polls end @long', async (
   ports.log.beforeAppend = () => undefined
   await ports.log.put(topic, 0, [{ value: 'last' }])
   const reader = await rawConnection(t, port)
-  reader.socket.end('GET /v1/topics/t/stream?follow=false HTTP/1.1\r\nHost: x\r\n\r\n')
+  reader.socket.end('GET /v1/topics/t/stream?until=latest HTTP/1.1\r\nHost: x\r\n\r\n')
   await reader.closed
   assert.match(reader.received(), /"text":"last"/)
 })

@@ -102,6 +102,10 @@ export class WatchedLog implements Log {
     return this.#ports.log.resolve(...call)
   }
 
+  finalEnd(...call: Parameters<Log['finalEnd']>): Promise<number> {
+    return this.#ports.log.finalEnd(...call)
+  }
+
   producers(...call: Parameters<Log['producers']>): ReturnType<Log['producers']> {
     return this.#ports.log.producers(...call)
   }

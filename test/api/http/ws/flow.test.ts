@@ -9,6 +9,7 @@ import { scaled, test } from '../../../support/runner/tiers.ts'
 
 /** A log's end that grows when the test says so. */
 class FakeFollower {
+  readonly endReason = undefined
   readonly #chunks: Chunk[] = []
   #nextOffset = 0
   #isStopped = false
@@ -113,6 +114,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
         connection: connection as unknown as WebSocketConnection,
         credit: { records: 0, bytes: 0 },
         fanOut: () => undefined,
+        onEnd: () => assert.fail('A stopped flow is not complete.'),
         encode(chunk) {
           for (let offset = chunk.fromOffset; offset < chunk.nextOffset; offset++) sent.push(offset)
           return [Buffer.alloc(1)]

@@ -19,7 +19,7 @@ const defaults: FollowOptions = {
   ends: undefined,
   bytesMax: 4_096,
   timers: SYSTEM_CLOCK,
-  topics: { watch: () => () => {} },
+  topics: { watch: () => () => {}, find: () => Promise.resolve(undefined) },
   isWholeTopic: false,
 }
 
@@ -279,6 +279,7 @@ test('does not spin when reads come back empty without having waited @long', asy
     append: (request) => ports.log.append(request),
     leaderOf: () => undefined,
     readableReplicas: () => [],
+    finalEnd: () => Promise.resolve(0),
     producers: () => Promise.resolve([]),
     resolve: (topic, partition, position) => ports.log.resolve(topic, partition, position),
     read: (_request: ReadRequest) => {
@@ -319,4 +320,26 @@ test('moves over a gap between records, and over one that ends the log @long', a
   assert.deepEqual([offsetsOf(first), first.nextOffset], [[0, 2], 3])
   assert.deepEqual([offsetsOf(second), second.nextOffset], [[], 5])
   assert.equal(await follower.next(), undefined)
+})
+
+test('a broker that has missed a reopening reports no end @long', async (t) => {
+  const { ports, topic } = await withTopic(t)
+  await ports.topics.change(topic.name, { closed: true })
+  const closed = ports.topics.known(topic.name)!
+  assert.equal(await ports.log.finalEnd(closed, 0), 0)
+  await ports.topics.change(topic.name, { closed: false })
+  let askedCount = 0
+  const topics: FollowOptions['topics'] = {
+    watch(_name, listener) {
+      listener(closed)
+      return () => {}
+    },
+    find: (name, options) => ports.topics.find(name, options).finally(() => askedCount++),
+  }
+  const follower = follow(ports, closed, { 0: 0 }, { topics })
+  t.after(() => follower.stop())
+  const waiting = follower.next()
+  await eventually(() => assert.ok(askedCount > 1))
+  await ports.log.put(topic, 0, [{ value: 'x' }])
+  assert.equal((await waiting)?.nextOffset, 1)
 })

@@ -2,6 +2,7 @@ import { COMBINATION_MUTANTS } from './combinations.ts'
 import { COMPACTION_MUTANTS } from './compaction.ts'
 import { CONDITION_MUTANTS } from './conditions.ts'
 import { COPY_MUTANTS } from './copies.ts'
+import { END_MUTANTS } from './ends.ts'
 import { KEY_MUTANTS } from './keys.ts'
 import { SCHEDULE_MUTANTS } from './schedules.ts'
 import { TRANSACTION_MUTANTS } from './transactions.ts'
@@ -11,6 +12,7 @@ export const MUTANTS = [
   ...COMPACTION_MUTANTS,
   ...CONDITION_MUTANTS,
   ...COPY_MUTANTS,
+  ...END_MUTANTS,
   ...KEY_MUTANTS,
   ...SCHEDULE_MUTANTS,
   ...TRANSACTION_MUTANTS,

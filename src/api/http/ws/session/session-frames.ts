@@ -6,6 +6,8 @@ import {
   bounded,
   count,
   cursorText,
+  endReasonSchema,
+  fixedUntil,
   partitionNumber,
   problemSchema,
   producerIdSchema,
@@ -29,7 +31,7 @@ import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-
 const epoch = count('Starts at 0 and increases whenever a seek or reset moves the subscription.')
 const from = bounded(z.string().min(1).max(16_384)).openapi({
   description:
-    'Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`.',
+    'Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group or with `until`, or else `latest`.',
 })
 const cursor = cursorText.optional().describe('The position after this frame. Omitted only for a group.')
 const sentRecord = z.object({ ...recordSchema.shape, ...GROUP_FIELDS.record })
@@ -54,6 +56,9 @@ const subscribe = z
       .optional()
       .openapi({ description: 'Default: all partitions, including those added later.' }),
     from: from.optional(),
+    until: from
+      .optional()
+      .describe('Where to end (exclusive), as in the query of a stream. A seek keeps it.'),
     cursor: cursorText.optional(),
     selection: selectionSchema.optional(),
     credit,
@@ -134,6 +139,7 @@ const subscribed = z
     epoch,
     positions,
     cursor,
+    until: fixedUntil,
     ...GROUP_FIELDS.subscribed,
   })
   .openapi('SubscribedFrame', {
@@ -200,6 +206,12 @@ const reset = z
   .openapi('ResetFrame', {
     description:
       'The next records were trimmed. The subscription continues at the earliest remaining record.',
+  })
+const complete = z
+  .strictObject({ type: z.literal('complete'), sid, epoch, end: endReasonSchema, cursor: cursorText })
+  .openapi('CompleteFrame', {
+    description:
+      'The subscription has sent everything. It stays until `unsubscribe`: it can seek, and continues if a closed topic is reopened.',
   })
 const end = z.strictObject({ type: z.literal('end'), id, sid }).openapi('EndFrame', {
   description: 'The subscription has ended as requested. No more frames follow for it.',
@@ -312,6 +324,7 @@ export const SERVER_FRAMES = {
   produced,
   heartbeat,
   reset,
+  complete,
   end,
   goaway,
   error,

@@ -114,6 +114,7 @@ export class TopicInSession implements SessionSubscription {
       topicName,
       partitions,
       from: wanted,
+      until: this.#current?.subscription.until ?? this.#frame.until,
       fallback: 'latest',
       selection,
     })
@@ -132,6 +133,7 @@ export class TopicInSession implements SessionSubscription {
       epoch: ++this.#epoch,
       positions,
       cursor: subscription.cursor,
+      until: subscription.until,
     })
     if (start.reset?.reason === 'offset-trimmed') this.#sendReset(subscription, start.reset.lost)
     flow.run().catch((error: unknown) => {
@@ -156,6 +158,8 @@ export class TopicInSession implements SessionSubscription {
         this.#epoch++
         this.#sendReset(subscription, lost)
       },
+      onEnd: (end) =>
+        this.#link.send({ type: 'complete', sid, epoch: this.#epoch, end, cursor: subscription.cursor }),
       fanOut: caller.options.stages.fanOut,
     })
   }
@@ -199,7 +203,9 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     const { caller } = this.#link
     const { id, sid, topic, from, selection, group } = this.#frame
     if (caller.service.closing.aborted) throw draining()
-    const excluded = (['cursor', 'partitions'] as const).find((field) => this.#frame[field] !== undefined)
+    const excluded = (['cursor', 'partitions', 'until'] as const).find(
+      (field) => this.#frame[field] !== undefined,
+    )
     if (excluded !== undefined) {
       const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
       throw fieldError(

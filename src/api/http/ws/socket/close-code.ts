@@ -3,6 +3,7 @@ import { isLeaderless, SynodError } from '../../../../base/errors.ts'
 
 /** After 4100-4199 a client should reconnect with backoff. After 4500-4599 it should not. See `CLOSE_REASONS`. */
 export const CLOSE_CODE = {
+  COMPLETE: 1000,
   GOING_AWAY: 1001,
   STOPPING: 1012,
   TRY_LATER: 1013,
@@ -21,6 +22,7 @@ export const CLOSE_CODE = {
 
 /** The descriptions for the AsyncAPI document. Codes that `ws` sends by itself are not listed. */
 export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = {
+  COMPLETE: 'a simple subscription has sent everything, and the reason is `until` or `closed`: stop',
   GOING_AWAY: 'the broker is shutting down and has sent `goaway`: reconnect to another broker immediately',
   STOPPING: 'the broker is shutting down and could not send `goaway`: reconnect to another broker',
   TRY_LATER: 'the broker is overloaded: reconnect with backoff, preferably to another broker',

@@ -3,12 +3,13 @@ import type { StageTime } from '../../../../base/observability/stages.ts'
 import type { CommittedBatch } from '../../../../services/log/port/record.ts'
 import { creditBytesOf, granted, recordsAllowed, spent, type Credit } from '../../../service/read/credit.ts'
 import { firstRecords, type Chunk } from '../../../service/read/chunk.ts'
+import type { EndReason } from '../../../service/read/end.ts'
 import { READER_SCHEDULER } from '../../../service/read/scheduler.ts'
 import type { TopicSubscription } from '../../../service/read/subscription.ts'
 import type { WebSocketConnection } from './connection.ts'
 
 export interface FlowOptions {
-  readonly subscription: Pick<TopicSubscription, 'next' | 'stop'>
+  readonly subscription: Pick<TopicSubscription, 'next' | 'stop' | 'endReason'>
   readonly connection: WebSocketConnection
   /** The records and bytes that the client initially allows the broker to send. If undefined, only socket backpressure applies. */
   readonly credit: Credit | undefined
@@ -16,6 +17,8 @@ export interface FlowOptions {
   readonly encode: (chunk: Chunk) => readonly Buffer[]
   /** Called when a read fails. It either repairs the subscription so that reading can continue, or rethrows the error. */
   readonly recover?: (error: unknown) => void
+  /** Called when all records have been sent. After `closed`, the flow goes on if the topic is reopened. */
+  readonly onEnd: (reason: EndReason) => void
   /** Records the time spent on scheduling and encoding. */
   readonly fanOut: StageTime
 }
@@ -60,7 +63,12 @@ export class Flow {
           recover(error)
           continue
         }
-        if (chunk === undefined) return
+        if (chunk === undefined) {
+          const reason = subscription.endReason
+          if (reason !== undefined) this.#options.onEnd(reason)
+          if (reason === 'closed') continue
+          return
+        }
         for (let rest: Chunk | undefined = chunk; rest !== undefined;) {
           const part: Chunk | undefined = await this.#allowed(rest)
           if (part === undefined || !(await this.#send(part))) return

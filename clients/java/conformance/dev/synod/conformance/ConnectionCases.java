@@ -48,6 +48,7 @@ final class ConnectionCases {
   static void brokenStream(SynodClient stub) {
     assertThrows(NoResponse.class, () -> read(stub, "cut"));
     assertThrows(NoResponse.class, () -> read(stub, "half-line"));
+    assertThrows(NoResponse.class, () -> read(stub, "no-end"));
     assertThrows(SynodProblem.class, () -> read(stub, "problem"));
   }
 

@@ -34,6 +34,7 @@ public final class Main {
       Talk.report("schedules", () -> SchedulesCase.run(client));
       Talk.report("generated", () -> GeneratedCase.run(client, arguments[1]));
       Talk.report("table", () -> KeyCases.table(new SynodClient(urls)));
+      Talk.report("ends", () -> EndsCase.run(client));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");
       Talk.report("not-found", () -> ErrorCases.notFound(client));

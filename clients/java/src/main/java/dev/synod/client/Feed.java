@@ -27,6 +27,9 @@ final class Feed {
   /** If set, returns the cursor for each new session. */
   Supplier<String> restart;
 
+  /** False for tables and patterns, which wait for a closed topic to be reopened. */
+  boolean canEnd;
+
   /** Gets each subscribed frame, or each events frame of a watch. */
   Consumer<JsonObject> onBegin = frame -> {};
 
@@ -40,6 +43,7 @@ final class Feed {
   private Session session;
   private boolean isSubscribed;
   private boolean isClosed;
+  private boolean isComplete;
 
   /** Consecutive failures, which determine the backoff. */
   int failures;
@@ -58,9 +62,9 @@ final class Feed {
     thread.start();
   }
 
-  /** The records of the next frame, reconnecting as needed; none once closed. */
+  /** The records of the next frame, reconnecting as needed; none at the end, or once closed. */
   List<Sized> next() {
-    while (!isClosed()) {
+    while (!isComplete && !isClosed()) {
       HttpUrl broker = brokers.urls.get(brokerIndex);
       try {
         if (restart != null && session().isEmpty()) {
@@ -74,6 +78,7 @@ final class Feed {
         recover(broker, failure);
       }
     }
+    close();
     return List.of();
   }
 
@@ -177,6 +182,10 @@ final class Feed {
       failures = 0;
       return frame.records();
     }
+    if (frame.type().equals("complete")) {
+      isComplete = canEnd;
+      return List.of();
+    }
     isSubscribed = true;
     brokers.reachability.reached();
     onBegin.accept(frame.header());
@@ -185,9 +194,12 @@ final class Feed {
     } else if (cursor == null) {
       // "latest" or a time is resolved once, so that it means the same after every reconnect.
       cursor = frame.header().get("cursor").getAsString();
+      if (frame.header().has("until")) {
+        start.add("until", frame.header().get("until"));
+      }
       for (JsonElement each : frame.header().getAsJsonArray("positions")) {
-        JsonObject start = each.getAsJsonObject();
-        positions.put(start.get("partition").getAsInt(), start.get("nextOffset").getAsLong());
+        JsonObject place = each.getAsJsonObject();
+        positions.put(place.get("partition").getAsInt(), place.get("nextOffset").getAsLong());
       }
     }
     return List.of();

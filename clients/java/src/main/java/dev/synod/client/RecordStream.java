@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import okhttp3.Response;
-import okio.BufferedSource;
 
 /**
  * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
@@ -32,8 +31,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
   public boolean hasNext() {
     while (next == null && !isOver) {
       String line = readLine();
-      if (line == null) {
-        isOver = true;
+      if (line.startsWith("{\"end\":")) {
         close();
       } else if (!line.isBlank()) {
         next = recordOf(line);
@@ -60,8 +58,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
 
   private String readLine() {
     try {
-      BufferedSource source = response.body().source();
-      return source.exhausted() ? null : source.readUtf8LineStrict();
+      return response.body().source().readUtf8LineStrict();
     } catch (IOException cause) {
       throw new NoResponse("The stream broke.", true, cause);
     }

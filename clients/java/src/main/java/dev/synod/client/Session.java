@@ -155,7 +155,7 @@ final class Session extends WebSocketListener {
     try {
       frame = Frames.decode(message);
       switch (frame.type()) {
-        case "subscribed", "events" -> waiting.add(frame);
+        case "subscribed", "events", "complete" -> waiting.add(frame);
         case "records" -> {
           // A frame without records costs no credit, so those must not pile up.
           if (!frame.records().isEmpty() || waiting.isEmpty() || subscribe.has("group")) {

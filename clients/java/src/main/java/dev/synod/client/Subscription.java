@@ -9,7 +9,7 @@ import java.util.Queue;
 /**
  * Yields each record of a topic exactly once, in order within its partition. After a connection failure it resumes at
  * another broker. Throws SynodProblem if the topic is missing or was recreated, the next record was trimmed, or the
- * request is invalid.
+ * request is invalid. It ends at {@link SynodClient#until}, or after the last record of a closed topic.
  * <p>One thread reads. Any thread may close it; then a loop ends and {@code next} throws IllegalStateException.
  */
 public final class Subscription implements Iterable<SynodRecord>, Iterator<SynodRecord>, AutoCloseable {
@@ -32,7 +32,7 @@ public final class Subscription implements Iterable<SynodRecord>, Iterator<Synod
     return this;
   }
 
-  /** Waits for the next record; false once it is closed. */
+  /** Waits for the next record; false at the end, or once it is closed. */
   @Override
   public boolean hasNext() {
     if (given != null) {

@@ -43,6 +43,7 @@ public final class SynodClient implements AutoCloseable {
   private final SharedRequests shared;
   private final Calls calls;
   private final Selection selection;
+  private final String until;
   private final ApiClient api;
 
   public SynodClient(List<String> urls) {
@@ -68,21 +69,22 @@ public final class SynodClient implements AutoCloseable {
   }
 
   private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared) {
-    this(brokers, connections, shared, new Calls(brokers.inFrontOf(connections), CallOptions.DEFAULT), Selection.ALL);
+    this(brokers, connections, shared, new Calls(brokers.inFrontOf(connections), CallOptions.DEFAULT), Selection.ALL, null);
   }
 
-  private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared, Calls calls, Selection selection) {
+  private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared, Calls calls, Selection selection, String until) {
     this.brokers = brokers;
     this.connections = connections;
     this.shared = shared;
     this.calls = calls;
     this.selection = selection;
+    this.until = until;
     this.api = new ApiClient(calls.http()).setBasePath(PLACEHOLDER);
   }
 
   /** Returns this client with other retry limits. They do not apply to generated calls. */
   public SynodClient with(CallOptions options) {
-    return new SynodClient(brokers, connections, shared, new Calls(calls.http(), options), selection);
+    return new SynodClient(brokers, connections, shared, new Calls(calls.http(), options), selection, until);
   }
 
   /**
@@ -90,7 +92,15 @@ public final class SynodClient implements AutoCloseable {
    * group that has another one throws {@code group-config-differs}. It does not apply to values, tables and erasures.
    */
   public SynodClient with(Selection selection) {
-    return new SynodClient(brokers, connections, shared, calls, Objects.requireNonNull(selection));
+    return new SynodClient(brokers, connections, shared, calls, Objects.requireNonNull(selection), until);
+  }
+
+  /**
+   * Returns this client with an end (exclusive) for its pages, streams and subscriptions to one topic, such as "latest", a time or
+   * "0@17". Each of them resolves it when it starts. So for a further page, pass the {@code until} of the one before.
+   */
+  public SynodClient until(String until) {
+    return new SynodClient(brokers, connections, shared, calls, selection, until);
   }
 
   /**
@@ -232,7 +242,7 @@ public final class SynodClient implements AutoCloseable {
    * @param from "earliest", "-10", "2026-01-31T12:00:00Z", "0@17,1@12"
    */
   public RecordStream stream(String topic, String from, List<Receipt> readAfter) {
-    HttpUrl.Builder url = path(topic, "stream").addQueryParameter("from", from).addQueryParameter("follow", "false");
+    HttpUrl.Builder url = path(topic, "stream").addQueryParameter("from", from).addQueryParameter("until", until == null ? "latest" : until);
     return new RecordStream(calls.send(reading(selection.addTo(url), readAfter)));
   }
 
@@ -247,7 +257,7 @@ public final class SynodClient implements AutoCloseable {
    * page
    */
   public Subscription subscribe(String topic, String from, Credit credit) {
-    return new Subscription(feed(topic, from, credit, selection));
+    return new Subscription(endingFeed(topic, from, credit));
   }
 
   /** Resumes at the positions of an earlier subscription. */
@@ -262,7 +272,7 @@ public final class SynodClient implements AutoCloseable {
   public BatchSubscription subscribeBatches(String topic, BatchOptions options) {
     String from = options.cursor() == null ? options.from() : "cursor:" + options.cursor();
     Credit oneBatch = new Credit(options.limit(), Credit.DEFAULT.bytes());
-    return new BatchSubscription(feed(topic, from, oneBatch, selection), options.maxWait());
+    return new BatchSubscription(endingFeed(topic, from, oneBatch), options.maxWait());
   }
 
   /**
@@ -272,7 +282,7 @@ public final class SynodClient implements AutoCloseable {
   public PatternSubscription subscribePattern(String pattern, BatchOptions options) {
     Feed watch = new Feed(brokers, connections, Session.frame("watch", "id", Session.SID, "feed", "topics", "pattern", pattern), null);
     Credit oneBatch = new Credit(options.limit(), PATTERN_TOPIC_BYTES);
-    return new PatternSubscription(pattern, options, watch, (topic, from) -> feed(topic, from, oneBatch, selection));
+    return new PatternSubscription(pattern, options, watch, (topic, from) -> feed(topic, from, null, oneBatch, selection));
   }
 
   /** Gets, puts, deletes and lists the latest values of a topic's keys. */
@@ -291,7 +301,7 @@ public final class SynodClient implements AutoCloseable {
    */
   public Table table(String topic, String keyPrefix, BiConsumer<SynodRecord, SynodRecord> onChange) {
     Selection keys = keyPrefix.isEmpty() ? Selection.ALL : Selection.ALL.withKeyPrefixes(keyPrefix);
-    return new Table(values(topic), keyPrefix, feed(topic, null, Credit.DEFAULT, keys), onChange);
+    return new Table(values(topic), keyPrefix, feed(topic, null, null, Credit.DEFAULT, keys), onChange);
   }
 
   /**
@@ -353,14 +363,23 @@ public final class SynodClient implements AutoCloseable {
     return new AccessToken(created.get("token").getAsString(), OffsetDateTime.parse(created.get("expiresAt").getAsString()));
   }
 
-  private Feed feed(String topic, String from, Credit credit, Selection selected) {
-    JsonObject start = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", from, "selection", selected.members());
+  private Feed endingFeed(String topic, String from, Credit credit) {
+    Feed feed = feed(topic, from, until, credit, selection);
+    feed.canEnd = true;
+    return feed;
+  }
+
+  private Feed feed(String topic, String from, String end, Credit credit, Selection selected) {
+    JsonObject start = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", from, "until", end, "selection", selected.members());
     start.add("credit", Frames.object("records", credit.records(), "bytes", credit.bytes()));
     return new Feed(brokers, connections, start, credit);
   }
 
   private HttpUrl.Builder page(String topic, String cursor, int limit) {
     HttpUrl.Builder url = selection.addTo(path(topic, "records")).addQueryParameter("limit", Integer.toString(limit));
+    if (until != null) {
+      url.addQueryParameter("until", until);
+    }
     return cursor == null ? url : url.addQueryParameter("from", "cursor:" + cursor);
   }
 
