@@ -1123,6 +1123,7 @@ components:
         - key-index-required
         - key-misplaced
         - key-index-behind
+        - already-exists
         - etag-mismatch
         - offset-out-of-range
         - record-too-large

@@ -56,7 +56,7 @@ components:
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
-        - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
+        - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
@@ -209,6 +209,7 @@ components:
         - key-index-required
         - key-misplaced
         - key-index-behind
+        - already-exists
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
@@ -6973,6 +6974,15 @@ components:
       description: The `nextPageToken` of the previous page.
       name: pageToken
       in: query
+    if-none-match-header:
+      schema:
+        type: string
+        pattern: ^\*$
+        description: "`*`: only create, and never change what exists."
+      required: false
+      description: "`*`: only create, and never change what exists."
+      name: if-none-match
+      in: header
     partition-path:
       schema:
         type: integer
@@ -7155,6 +7165,14 @@ components:
       description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
       name: producer-gaps
       in: header
+    if-match-header:
+      schema:
+        type: string
+        description: Apply the request only if the group still has this ETag.
+      required: false
+      description: Apply the request only if the group still has this ETag.
+      name: if-match
+      in: header
     maxBytes-query:
       schema:
         type: integer
@@ -7167,14 +7185,6 @@ components:
       description: The maximum size of the records. The first record is returned even if it is larger.
       name: maxBytes
       in: query
-    if-none-match-header:
-      schema:
-        type: string
-        description: The ETag of a cached response.
-      required: false
-      description: The ETag of a cached response.
-      name: if-none-match
-      in: header
     key-path:
       schema:
         type: string
@@ -7215,14 +7225,6 @@ components:
       description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
       name: ticket
       in: query
-    if-match-header:
-      schema:
-        type: string
-        description: Apply the request only if the group still has this ETag.
-      required: false
-      description: Apply the request only if the group still has this ETag.
-      name: if-match
-      in: header
     apiKey-path:
       schema:
         type: string
@@ -7567,8 +7569,8 @@ paths:
       operationId: createTopic
       tags:
         - topics
-      summary: Create a topic
-      description: Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+      summary: Create a topic, or make it match the body
+      description: "An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`."
       x-problems:
         - malformed-json
         - unknown-field
@@ -7576,6 +7578,9 @@ paths:
         - batch-too-large
         - unsupported-media-type
         - topic-config-differs
+        - already-exists
+        - etag-mismatch
+        - topic-not-found
         - too-many-partitions
         - upgrade-unfinished
         - invalid-config
@@ -7586,6 +7591,14 @@ paths:
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
+        - schema:
+            type: string
+            description: Apply the request only if the topic still has this ETag.
+          required: false
+          description: Apply the request only if the topic still has this ETag.
+          name: if-match
+          in: header
+        - $ref: "#/components/parameters/if-none-match-header"
       requestBody:
         required: false
         content:
@@ -7598,7 +7611,7 @@ paths:
               $ref: "#/components/schemas/TopicSpec"
       responses:
         "200":
-          description: A matching topic already exists.
+          description: The topic existed, and now matches.
           headers:
             ETag:
               schema:
@@ -8384,6 +8397,7 @@ paths:
         - clocks-disagree
         - transactions-disabled
         - too-many-partitions
+        - already-exists
         - idempotency-key-reused
         - key-required
         - key-misplaced
@@ -8401,6 +8415,7 @@ paths:
           description: Makes retries of this request safe until 10 minutes after the schedule has ended.
           name: idempotency-key
           in: header
+        - $ref: "#/components/parameters/if-none-match-header"
       requestBody:
         required: true
         content:
@@ -8653,7 +8668,13 @@ paths:
         - $ref: "#/components/parameters/maxBytes-query"
         - $ref: "#/components/parameters/wait-query"
         - $ref: "#/components/parameters/read-after-header"
-        - $ref: "#/components/parameters/if-none-match-header"
+        - schema:
+            type: string
+            description: The ETag of a cached response.
+          required: false
+          description: The ETag of a cached response.
+          name: if-none-match
+          in: header
       responses:
         "200":
           description: The page; it may be empty.
@@ -8723,7 +8744,13 @@ paths:
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/read-after-header"
-        - $ref: "#/components/parameters/if-none-match-header"
+        - schema:
+            type: string
+            description: The ETag of a cached response.
+          required: false
+          description: The ETag of a cached response.
+          name: if-none-match
+          in: header
       responses:
         "200":
           description: The value.
@@ -8883,7 +8910,13 @@ paths:
         - $ref: "#/components/parameters/keyEncoding-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/read-after-header"
-        - $ref: "#/components/parameters/if-none-match-header"
+        - schema:
+            type: string
+            description: The ETag of a cached response.
+          required: false
+          description: The ETag of a cached response.
+          name: if-none-match
+          in: header
       responses:
         "200":
           description: The value.
@@ -8977,15 +9010,7 @@ paths:
           description: Write only if the key still has the value with this ETag. `*` stands for any value.
           name: if-match
           in: header
-        - schema:
-            type: string
-            enum:
-              - "*"
-            description: Write only if the key has no value.
-          required: false
-          description: Write only if the key has no value.
-          name: if-none-match
-          in: header
+        - $ref: "#/components/parameters/if-none-match-header"
         - $ref: "#/components/parameters/record-headers-base64-header"
         - $ref: "#/components/parameters/record-timestamp-header"
       requestBody:
@@ -9092,15 +9117,7 @@ paths:
           description: Write only if the key still has the value with this ETag. `*` stands for any value.
           name: if-match
           in: header
-        - schema:
-            type: string
-            enum:
-              - "*"
-            description: Write only if the key has no value.
-          required: false
-          description: Write only if the key has no value.
-          name: if-none-match
-          in: header
+        - $ref: "#/components/parameters/if-none-match-header"
       responses:
         "200":
           description: The tombstone is stored.
@@ -9919,8 +9936,8 @@ paths:
       operationId: createGroup
       tags:
         - groups
-      summary: Create a consumer group
-      description: "The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`."
+      summary: Create a consumer group, or make it match the body
+      description: "The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9947,9 +9964,13 @@ paths:
         - too-many-groups
         - upgrade-unfinished
         - invalid-config
+        - already-exists
+        - etag-mismatch
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/if-match-header"
+        - $ref: "#/components/parameters/if-none-match-header"
       requestBody:
         required: false
         content:
@@ -9963,7 +9984,7 @@ paths:
               $ref: "#/components/schemas/GroupSpec"
       responses:
         "200":
-          description: A matching group already exists.
+          description: The group existed, and now matches.
           headers:
             ETag:
               $ref: "#/components/headers/ETag"
@@ -10290,9 +10311,11 @@ paths:
         - upgrade-unfinished
         - invalid-config
         - not-found
+        - already-exists
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/webhook-path"
+        - $ref: "#/components/parameters/if-none-match-header"
       requestBody:
         required: true
         content:
@@ -11313,6 +11336,7 @@ paths:
         - batch-too-large
         - unsupported-media-type
         - invalid-config
+        - already-exists
         - etag-mismatch
         - upgrade-unfinished
         - no-leader
@@ -11328,6 +11352,7 @@ paths:
           description: Apply the request only if the issuer still has this ETag.
           name: if-match
           in: header
+        - $ref: "#/components/parameters/if-none-match-header"
       requestBody:
         required: true
         content:

@@ -40,7 +40,7 @@ components:
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
-        - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
+        - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
@@ -193,6 +193,7 @@ components:
         - key-index-required
         - key-misplaced
         - key-index-behind
+        - already-exists
         - etag-mismatch
         - offset-out-of-range
         - record-too-large

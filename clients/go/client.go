@@ -78,7 +78,12 @@ func (c *Client) API() *generated.ClientWithResponses {
 
 // CreateTopic creates the topic, or verifies that it exists with these settings.
 func (c *Client) CreateTopic(ctx context.Context, topic string, spec generated.TopicSpec) error {
-	response, err := c.api.CreateTopic(ctx, topic, spec)
+	onlyNew := "*"
+	response, err := c.api.CreateTopic(ctx, topic, &generated.CreateTopicParams{IfNoneMatch: &onlyNew}, spec)
+	var problem *Problem
+	if errors.As(err, &problem) && problem.Code == generated.ErrorCodeAlreadyExists {
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -30,11 +30,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [retentionMs, setRetentionMs] = useState<number | null>(null)
   const [isCompacted, setCompacted] = useState(false)
   const cleanup = retentionMs === null ? ('compact' as const) : ('compact-delete' as const)
-  // Send the defaults too: if the topic already exists, the broker checks only the given settings for a conflict.
   const body = { partitions: Number(count), config: { retentionMs, ...(isCompacted && { cleanup }) } }
   const isName = TOPIC_NAME.test(topic)
   const create = async (): Promise<void> => {
-    await api.PUT('/v1/topics/{topic}', { params: { path: { topic } }, body })
+    await api.PUT('/v1/topics/{topic}', { params: { path: { topic }, header: { 'if-none-match': '*' } }, body })
     go(topicLink(topic))
   }
   return (

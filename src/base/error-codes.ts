@@ -90,7 +90,8 @@ export const ERRORS = {
   }),
   'topic-config-differs': permanent({
     title: 'The topic exists with different settings',
-    cause: 'A topic with this name already exists and does not match the request.',
+    cause:
+      'The topic exists, and the request cannot make it match: a setting is fixed, the change could delete records, or the request only creates.',
     hint: 'See `differences`. Change the topic with PATCH, or choose another name.',
   }),
   'sequence-gap': permanent({
@@ -189,6 +190,11 @@ export const ERRORS = {
     cause:
       'The broker is still building the index of a partition, or records arrive faster than it can index them.',
     hint: 'Retry. `detail` says how many records the index lacks.',
+  }),
+  'already-exists': permanent({
+    title: 'The resource exists already',
+    cause: 'The request has `If-None-Match: *`, so it only creates.',
+    hint: 'Choose another name. To change what exists, leave the header out.',
   }),
   'etag-mismatch': permanent({
     title: 'The resource has changed',
@@ -331,7 +337,7 @@ export const ERRORS = {
   }),
   'group-config-differs': permanent({
     title: 'The consumer group exists with different settings',
-    cause: 'The request names a mode or a setting that the existing group does not have.',
+    cause: 'The request names a mode or a setting that the existing group does not have, and cannot change it.',
     hint: 'Leave out what `differences` lists, change the group with PATCH, or use another group name.',
   }),
   'member-fenced': permanent({

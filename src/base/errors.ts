@@ -69,9 +69,14 @@ export function configError({ field, detail, hint }: ConfigProblem): SynodError 
   return new SynodError('invalid-config', detail, { hint, facts: { field } })
 }
 
+/** The error of a PUT that may only create. */
+export function alreadyExists(kind: string, name: string): SynodError {
+  return new SynodError('already-exists', `The ${kind} '${name}' exists already.`)
+}
+
 export function groupConfigDiffers(name: string, differences: readonly Difference[]): SynodError {
   const detail = `Group '${name}' exists with different settings (${describeDifferences(differences)}).`
-  const fixed = differences.find(({ field }) => field === 'mode' || field === 'selection')?.field
+  const fixed = differences.find(({ field }) => ['mode', 'selection', 'config.order'].includes(field))?.field
   const hint = fixed && `The ${fixed} of a group cannot change. Omit the ${fixed}, or use another group name.`
   return new SynodError('group-config-differs', detail, { hint, facts: { differences } })
 }

@@ -1,7 +1,8 @@
 import type { LevelRange } from './feature-level.ts'
 import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId, type TopicId } from './ids.ts'
 import type { History } from './terms.ts'
-import type { TopicConfig } from './topic-settings.ts'
+import type { ConfigProblem } from './settings.ts'
+import { hasKeyIndex, topicSettings, type TopicConfig } from './topic-settings.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
 
@@ -134,4 +135,27 @@ export interface TopicQuery {
   readonly prefix: string
   readonly after: string
   readonly limit: number
+}
+
+/** The first part of `spec` that an existing topic cannot be changed to. */
+export function fixedTopicProblem(
+  before: { readonly partitions: number; readonly replicationFactor: number; readonly config: TopicConfig },
+  { partitions = before.partitions, replicationFactor = before.replicationFactor, config }: TopicSpec,
+): ConfigProblem | undefined {
+  const after = topicSettings.merge(before.config, config)
+  if (replicationFactor !== before.replicationFactor)
+    return {
+      field: 'replicationFactor',
+      detail: `The topic has the replicationFactor ${before.replicationFactor}, not ${replicationFactor}.`,
+      hint: 'Leave it out. To change the replicas of a partition, use `synod partition move`.',
+    }
+  if (partitions < before.partitions || (partitions > before.partitions && hasKeyIndex(after)))
+    return {
+      field: 'partitions',
+      detail: `The number of partitions is ${before.partitions}, and ${partitions < before.partitions ? 'cannot shrink' : 'is fixed, because the topic has a key index'}.`,
+      hint: 'Leave it out, or create another topic.',
+    }
+  if (after.origin !== null && after.origin !== before.config.origin)
+    return { field: 'origin', detail: 'Only a new topic can get an origin.', hint: 'Choose another name.' }
+  return topicSettings.fixedProblem(before.config, after)
 }

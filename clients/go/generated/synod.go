@@ -100,6 +100,7 @@ func (e EndReason) Valid() bool {
 
 // Defines values for ErrorCode.
 const (
+	ErrorCodeAlreadyExists          ErrorCode = "already-exists"
 	ErrorCodeBatchTooLarge          ErrorCode = "batch-too-large"
 	ErrorCodeClocksDisagree         ErrorCode = "clocks-disagree"
 	ErrorCodeDeliveryLost           ErrorCode = "delivery-lost"
@@ -188,6 +189,8 @@ const (
 // Valid indicates whether the value is a known member of the ErrorCode enum.
 func (e ErrorCode) Valid() bool {
 	switch e {
+	case ErrorCodeAlreadyExists:
+		return true
 	case ErrorCodeBatchTooLarge:
 		return true
 	case ErrorCodeClocksDisagree:
@@ -1994,21 +1997,6 @@ func (e DeleteValueParamsRedirect) Valid() bool {
 	}
 }
 
-// Defines values for DeleteValueParamsIfNoneMatch.
-const (
-	DeleteValueParamsIfNoneMatchAsterisk DeleteValueParamsIfNoneMatch = "*"
-)
-
-// Valid indicates whether the value is a known member of the DeleteValueParamsIfNoneMatch enum.
-func (e DeleteValueParamsIfNoneMatch) Valid() bool {
-	switch e {
-	case DeleteValueParamsIfNoneMatchAsterisk:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for GetValueParamsKeyEncoding.
 const (
 	GetValueParamsKeyEncodingBase64url GetValueParamsKeyEncoding = "base64url"
@@ -2096,21 +2084,6 @@ func (e PutValueParamsRedirect) Valid() bool {
 	case PutValueParamsRedirectFalse:
 		return true
 	case PutValueParamsRedirectTrue:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PutValueParamsIfNoneMatch.
-const (
-	PutValueParamsIfNoneMatchAsterisk PutValueParamsIfNoneMatch = "*"
-)
-
-// Valid indicates whether the value is a known member of the PutValueParamsIfNoneMatch enum.
-func (e PutValueParamsIfNoneMatch) Valid() bool {
-	switch e {
-	case PutValueParamsIfNoneMatchAsterisk:
 		return true
 	default:
 		return false
@@ -4777,7 +4750,7 @@ type IdempotencyKeyHeader = string
 // IfMatchHeader Apply the request only if the group still has this ETag.
 type IfMatchHeader = string
 
-// IfNoneMatchHeader The ETag of a cached response.
+// IfNoneMatchHeader `*`: only create, and never change what exists.
 type IfNoneMatchHeader = string
 
 // IssuerPath Your name for the issuer.
@@ -4946,6 +4919,9 @@ type DeleteIssuerParams struct {
 type PutIssuerParams struct {
 	// IfMatch Apply the request only if the issuer still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // ListOperationsParams defines parameters for ListOperations.
@@ -5006,6 +4982,15 @@ type GetTopicParamsConsistency string
 type UpdateTopicParams struct {
 	// IfMatch Apply the request only if the topic still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
+}
+
+// CreateTopicParams defines parameters for CreateTopic.
+type CreateTopicParams struct {
+	// IfMatch Apply the request only if the topic still has this ETag.
+	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // ProduceBatchParams defines parameters for ProduceBatch.
@@ -5099,6 +5084,15 @@ type DeleteGroupParams struct {
 type UpdateGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
 	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
+}
+
+// CreateGroupParams defines parameters for CreateGroup.
+type CreateGroupParams struct {
+	// IfMatch Apply the request only if the group still has this ETag.
+	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
+
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // ListGroupErrorsParams defines parameters for ListGroupErrors.
@@ -5341,7 +5335,7 @@ type ReadPageParams struct {
 	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+	IfNoneMatch *string `json:"if-none-match,omitempty"`
 }
 
 // ReadPageParamsConsistency defines parameters for ReadPage.
@@ -5365,7 +5359,7 @@ type ReadRecordParams struct {
 	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+	IfNoneMatch *string `json:"if-none-match,omitempty"`
 }
 
 // ReadRecordParamsConsistency defines parameters for ReadRecord.
@@ -5501,6 +5495,9 @@ type ListSchedulesParams struct {
 type PutScheduleParams struct {
 	// IdempotencyKey Makes retries of this request safe until 10 minutes after the schedule has ended.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // StreamTopicParams defines parameters for StreamTopic.
@@ -5598,8 +5595,8 @@ type DeleteValueParams struct {
 	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
 	IfMatch *string `json:"if-match,omitempty"`
 
-	// IfNoneMatch Write only if the key has no value.
-	IfNoneMatch *DeleteValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // DeleteValueParamsKeyEncoding defines parameters for DeleteValue.
@@ -5610,9 +5607,6 @@ type DeleteValueParamsAcks string
 
 // DeleteValueParamsRedirect defines parameters for DeleteValue.
 type DeleteValueParamsRedirect string
-
-// DeleteValueParamsIfNoneMatch defines parameters for DeleteValue.
-type DeleteValueParamsIfNoneMatch string
 
 // GetValueParams defines parameters for GetValue.
 type GetValueParams struct {
@@ -5626,7 +5620,7 @@ type GetValueParams struct {
 	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+	IfNoneMatch *string `json:"if-none-match,omitempty"`
 }
 
 // GetValueParamsKeyEncoding defines parameters for GetValue.
@@ -5670,8 +5664,8 @@ type PutValueParams struct {
 	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
 	IfMatch *string `json:"if-match,omitempty"`
 
-	// IfNoneMatch Write only if the key has no value.
-	IfNoneMatch *PutValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 
 	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
 	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
@@ -5689,8 +5683,11 @@ type PutValueParamsAcks string
 // PutValueParamsRedirect defines parameters for PutValue.
 type PutValueParamsRedirect string
 
-// PutValueParamsIfNoneMatch defines parameters for PutValue.
-type PutValueParamsIfNoneMatch string
+// PutWebhookParams defines parameters for PutWebhook.
+type PutWebhookParams struct {
+	// IfNoneMatch `*`: only create, and never change what exists.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+}
 
 // ListTransactionsParams defines parameters for ListTransactions.
 type ListTransactionsParams struct {
@@ -6437,23 +6434,23 @@ type ClientInterface interface {
 	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
 	UpdateTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateTopicWithBody Create a topic
+	// CreateTopicWithBody Create a topic, or make it match the body
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+	// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateTopicWithBody(ctx context.Context, topic TopicPath, params *CreateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateTopic Create a topic
+	// CreateTopic Create a topic, or make it match the body
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+	// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopic(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateTopic(ctx context.Context, topic TopicPath, params *CreateTopicParams, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceBatchWithBody Append up to 1,000 records
 	//
@@ -6530,23 +6527,23 @@ type ClientInterface interface {
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
 	UpdateGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateGroupWithBody Create a consumer group
+	// CreateGroupWithBody Create a consumer group, or make it match the body
 	//
-	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateGroup Create a consumer group
+	// CreateGroup Create a consumer group, or make it match the body
 	//
-	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupErrors Count the running, delayed or parked records by their last error
 	//
@@ -6902,7 +6899,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-	PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutWebhook Create or replace a webhook
 	//
@@ -6911,7 +6908,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-	PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RotateWebhookSecretWithBody Give a webhook a new secret
 	//
@@ -7769,15 +7766,15 @@ func (c *Client) UpdateTopicWithApplicationMergePatchPlusJSONBody(ctx context.Co
 	return c.Client.Do(req)
 }
 
-// CreateTopicWithBody Create a topic
+// CreateTopicWithBody Create a topic, or make it match the body
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *Client) CreateTopicWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateTopicRequestWithBody(c.Server, topic, contentType, body)
+func (c *Client) CreateTopicWithBody(ctx context.Context, topic TopicPath, params *CreateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateTopicRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7788,15 +7785,15 @@ func (c *Client) CreateTopicWithBody(ctx context.Context, topic TopicPath, conte
 	return c.Client.Do(req)
 }
 
-// CreateTopic Create a topic
+// CreateTopic Create a topic, or make it match the body
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *Client) CreateTopic(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateTopicRequest(c.Server, topic, body)
+func (c *Client) CreateTopic(ctx context.Context, topic TopicPath, params *CreateTopicParams, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateTopicRequest(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7972,15 +7969,15 @@ func (c *Client) UpdateGroupWithApplicationMergePatchPlusJSONBody(ctx context.Co
 	return c.Client.Do(req)
 }
 
-// CreateGroupWithBody Create a consumer group
+// CreateGroupWithBody Create a consumer group, or make it match the body
 //
-// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *Client) CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateGroupRequestWithBody(c.Server, topic, group, contentType, body)
+func (c *Client) CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateGroupRequestWithBody(c.Server, topic, group, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7991,15 +7988,15 @@ func (c *Client) CreateGroupWithBody(ctx context.Context, topic TopicPath, group
 	return c.Client.Do(req)
 }
 
-// CreateGroup Create a consumer group
+// CreateGroup Create a consumer group, or make it match the body
 //
-// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *Client) CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateGroupRequest(c.Server, topic, group, body)
+func (c *Client) CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateGroupRequest(c.Server, topic, group, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8794,8 +8791,8 @@ func (c *Client) GetWebhook(ctx context.Context, topic TopicPath, webhook Webhoo
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-func (c *Client) PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPutWebhookRequestWithBody(c.Server, topic, webhook, contentType, body)
+func (c *Client) PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWebhookRequestWithBody(c.Server, topic, webhook, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8813,8 +8810,8 @@ func (c *Client) PutWebhookWithBody(ctx context.Context, topic TopicPath, webhoo
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-func (c *Client) PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPutWebhookRequest(c.Server, topic, webhook, body)
+func (c *Client) PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWebhookRequest(c.Server, topic, webhook, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -9918,6 +9915,17 @@ func NewPutIssuerRequestWithBody(server string, issuer IssuerPath, params *PutIs
 			req.Header.Set("if-match", headerParam0)
 		}
 
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -10559,18 +10567,18 @@ func NewUpdateTopicRequestWithBody(server string, topic TopicPath, params *Updat
 }
 
 // NewCreateTopicRequest calls the generic CreateTopic builder with application/json body
-func NewCreateTopicRequest(server string, topic TopicPath, body CreateTopicJSONRequestBody) (*http.Request, error) {
+func NewCreateTopicRequest(server string, topic TopicPath, params *CreateTopicParams, body CreateTopicJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewCreateTopicRequestWithBody(server, topic, "application/json", bodyReader)
+	return NewCreateTopicRequestWithBody(server, topic, params, "application/json", bodyReader)
 }
 
 // NewCreateTopicRequestWithBody constructs an http.Request for the CreateTopic method, with any body, and a specified content type
-func NewCreateTopicRequestWithBody(server string, topic TopicPath, contentType string, body io.Reader) (*http.Request, error) {
+func NewCreateTopicRequestWithBody(server string, topic TopicPath, params *CreateTopicParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10601,6 +10609,32 @@ func NewCreateTopicRequestWithBody(server string, topic TopicPath, contentType s
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
+	}
 
 	return req, nil
 }
@@ -11182,18 +11216,18 @@ func NewUpdateGroupRequestWithBody(server string, topic TopicPath, group GroupPa
 }
 
 // NewCreateGroupRequest calls the generic CreateGroup builder with application/json body
-func NewCreateGroupRequest(server string, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody) (*http.Request, error) {
+func NewCreateGroupRequest(server string, topic TopicPath, group GroupPath, params *CreateGroupParams, body CreateGroupJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewCreateGroupRequestWithBody(server, topic, group, "application/json", bodyReader)
+	return NewCreateGroupRequestWithBody(server, topic, group, params, "application/json", bodyReader)
 }
 
 // NewCreateGroupRequestWithBody constructs an http.Request for the CreateGroup method, with any body, and a specified content type
-func NewCreateGroupRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+func NewCreateGroupRequestWithBody(server string, topic TopicPath, group GroupPath, params *CreateGroupParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11231,6 +11265,32 @@ func NewCreateGroupRequestWithBody(server string, topic TopicPath, group GroupPa
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
+	}
 
 	return req, nil
 }
@@ -13690,6 +13750,17 @@ func NewPutScheduleRequestWithBody(server string, topic TopicPath, schedule Sche
 			req.Header.Set("idempotency-key", headerParam0)
 		}
 
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -14624,18 +14695,18 @@ func NewGetWebhookRequest(server string, topic TopicPath, webhook WebhookPath) (
 }
 
 // NewPutWebhookRequest calls the generic PutWebhook builder with application/json body
-func NewPutWebhookRequest(server string, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody) (*http.Request, error) {
+func NewPutWebhookRequest(server string, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, body PutWebhookJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewPutWebhookRequestWithBody(server, topic, webhook, "application/json", bodyReader)
+	return NewPutWebhookRequestWithBody(server, topic, webhook, params, "application/json", bodyReader)
 }
 
 // NewPutWebhookRequestWithBody constructs an http.Request for the PutWebhook method, with any body, and a specified content type
-func NewPutWebhookRequestWithBody(server string, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader) (*http.Request, error) {
+func NewPutWebhookRequestWithBody(server string, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -14673,6 +14744,21 @@ func NewPutWebhookRequestWithBody(server string, topic TopicPath, webhook Webhoo
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IfNoneMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam0)
+		}
+
+	}
 
 	return req, nil
 }
@@ -15484,23 +15570,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/topics/{topic} (the `UpdateTopic` operationId).
 	UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *UpdateTopicParams, body UpdateTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateTopicResponse, error)
 
-	// CreateTopicWithBodyWithResponse Create a topic
+	// CreateTopicWithBodyWithResponse Create a topic, or make it match the body
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+	// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
+	CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *CreateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
 
-	// CreateTopicWithResponse Create a topic
+	// CreateTopicWithResponse Create a topic, or make it match the body
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+	// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithResponse(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
+	CreateTopicWithResponse(ctx context.Context, topic TopicPath, params *CreateTopicParams, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
 
 	// ProduceBatchWithBodyWithResponse Append up to 1,000 records
 	//
@@ -15583,23 +15669,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `UpdateGroup` operationId).
 	UpdateGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *UpdateGroupParams, body UpdateGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error)
 
-	// CreateGroupWithBodyWithResponse Create a consumer group
+	// CreateGroupWithBodyWithResponse Create a consumer group, or make it match the body
 	//
-	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
+	CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
-	// CreateGroupWithResponse Create a consumer group
+	// CreateGroupWithResponse Create a consumer group, or make it match the body
 	//
-	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
+	CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
 	// ListGroupErrorsWithResponse Count the running, delayed or parked records by their last error
 	//
@@ -15995,7 +16081,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-	PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
+	PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
 
 	// PutWebhookWithResponse Create or replace a webhook
 	//
@@ -16004,7 +16090,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-	PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
+	PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
 
 	// RotateWebhookSecretWithBodyWithResponse Give a webhook a new secret
 	//
@@ -21135,30 +21221,30 @@ func (c *ClientWithResponses) UpdateTopicWithApplicationMergePatchPlusJSONBodyWi
 	return ParseUpdateTopicResponse(rsp)
 }
 
-// CreateTopicWithBodyWithResponse Create a topic
+// CreateTopicWithBodyWithResponse Create a topic, or make it match the body
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
-	rsp, err := c.CreateTopicWithBody(ctx, topic, contentType, body, reqEditors...)
+func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *CreateTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
+	rsp, err := c.CreateTopicWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
 	return ParseCreateTopicResponse(rsp)
 }
 
-// CreateTopicWithResponse Create a topic
+// CreateTopicWithResponse Create a topic, or make it match the body
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+// An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
-	rsp, err := c.CreateTopic(ctx, topic, body, reqEditors...)
+func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic TopicPath, params *CreateTopicParams, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
+	rsp, err := c.CreateTopic(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -21300,30 +21386,30 @@ func (c *ClientWithResponses) UpdateGroupWithApplicationMergePatchPlusJSONBodyWi
 	return ParseUpdateGroupResponse(rsp)
 }
 
-// CreateGroupWithBodyWithResponse Create a consumer group
+// CreateGroupWithBodyWithResponse Create a consumer group, or make it match the body
 //
-// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
-	rsp, err := c.CreateGroupWithBody(ctx, topic, group, contentType, body, reqEditors...)
+func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
+	rsp, err := c.CreateGroupWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
 	return ParseCreateGroupResponse(rsp)
 }
 
-// CreateGroupWithResponse Create a consumer group
+// CreateGroupWithResponse Create a consumer group, or make it match the body
 //
-// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
-	rsp, err := c.CreateGroup(ctx, topic, group, body, reqEditors...)
+func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *CreateGroupParams, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
+	rsp, err := c.CreateGroup(ctx, topic, group, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -21982,8 +22068,8 @@ func (c *ClientWithResponses) GetWebhookWithResponse(ctx context.Context, topic 
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-func (c *ClientWithResponses) PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
-	rsp, err := c.PutWebhookWithBody(ctx, topic, webhook, contentType, body, reqEditors...)
+func (c *ClientWithResponses) PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
+	rsp, err := c.PutWebhookWithBody(ctx, topic, webhook, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -21997,8 +22083,8 @@ func (c *ClientWithResponses) PutWebhookWithBodyWithResponse(ctx context.Context
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
-func (c *ClientWithResponses) PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
-	rsp, err := c.PutWebhook(ctx, topic, webhook, body, reqEditors...)
+func (c *ClientWithResponses) PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, params *PutWebhookParams, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
+	rsp, err := c.PutWebhook(ctx, topic, webhook, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}

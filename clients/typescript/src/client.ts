@@ -1,5 +1,6 @@
 import { Access, type AccessOptions } from './access.ts'
 import { Brokers } from './brokers.ts'
+import { SynodProblem } from './problem.ts'
 import {
   call,
   CALL_MS,
@@ -263,7 +264,10 @@ function writingCalls(
   return {
     createToken: (spec = {}, more = {}) => callJson(brokers, withJson('POST', '/v1/tokens', spec), more),
     async createTopic(topic, spec = {}, more = {}) {
-      await call(brokers, withJson('PUT', pathOf(topic), spec), more)
+      const headers = { ...JSON_HEADERS, 'if-none-match': '*' }
+      await call(brokers, { ...withJson('PUT', pathOf(topic), spec), headers }, more).catch((error: unknown) => {
+        if (!(error instanceof SynodProblem) || error.code !== 'already-exists') throw error
+      })
     },
     async produce(topic, records, more = {}) {
       checked(more, OPTIONS.produce)

@@ -73,10 +73,10 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   'upgrade-required': ['', '/v1/ws', 'This is a WebSocket endpoint, but the request is plain HTTP.'],
   'headers-too-large': ['-H "X-Long: $(seq -s, 8000)"', '/', 'The headers exceed 32 KiB.'],
   'topic-config-differs': [
-    `-X PUT -d '{"partitions":6}'`,
+    `-X PUT -d '{"partitions":2}'`,
     ORDERS,
     "Topic 'orders' exists with different settings.",
-    { differences: [{ field: 'partitions', wanted: 6, actual: 3 }] },
+    { differences: [{ field: 'partitions', asked: 2, actual: 3 }] },
   ],
   'sequence-gap': [PRODUCER, RECORDS, 'The next Producer-Seq is 5.', { expectedSeq: 5 }],
   'topic-closed': [...PRODUCE, "Topic 'orders' is closed."],
@@ -113,6 +113,7 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     'The next offset is 42.',
     { highWatermark: 42 },
   ],
+  'already-exists': [`-X PUT -H 'If-None-Match: *'`, ORDERS, "The topic 'orders' exists already."],
   'etag-mismatch': [`-X DELETE -H 'If-Match: "5f3a9c01d2e47b68-3"'`, ORDERS, "Topic 'orders' has changed."],
   'offset-out-of-range': [
     '',

@@ -52,6 +52,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'topic-deleted': 410,
   'history-lost': 410,
   'offset-mismatch': 412,
+  'already-exists': 412,
   'etag-mismatch': 412,
   'key-changed': 412,
   'record-too-large': 413,

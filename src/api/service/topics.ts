@@ -1,7 +1,11 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import { afterChange, rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import { loweredLimits } from '../../base/display/record-loss.ts'
+import { afterChange, alreadyExists, hasCode, rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import { compactsMore, topicSettings } from '../../base/topic-settings.ts'
 import {
   AUDIT_TOPIC,
+  fixedTopicProblem,
+  replicationFactorOf,
   TOPIC_NAME,
   TOPIC_NAME_HINT,
   type Topic,
@@ -194,6 +198,54 @@ export function findPartition(topic: Topic, partition: number): number {
   throw new SynodError('partition-not-found', `Topic '${topic.name}' has no partition ${partition}.`, {
     hint: `It has the partitions 0 to ${topic.partitions.length - 1}.`,
   })
+}
+
+/** The conditions of a PUT: it only creates, or it only changes this revision. */
+export interface PutConditions {
+  readonly onlyCreates: boolean
+  readonly ifRevision: number | undefined
+}
+
+/**
+ * Creates the topic, or changes what `spec` names. Errors include 'already-exists', and 'topic-config-differs' for a change that is
+ * impossible or could delete records. An old script that only means to create the topic must not undo a longer retention.
+ */
+export async function putTopic(
+  caller: Caller,
+  name: string,
+  spec: TopicSpec,
+  { onlyCreates, ifRevision }: PutConditions,
+): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+  let differs: SynodError | undefined
+  if (ifRevision === undefined)
+    try {
+      const result = await caller.ports.topics.create(name, spec, authorOf(caller.principal))
+      if (onlyCreates && !result.created) throw alreadyExists('topic', name)
+      return result
+    } catch (error) {
+      if (onlyCreates || !hasCode(error, 'topic-config-differs')) throw error
+      differs = error
+    }
+  const before = await findTopic(caller, name, { linearizable: true })
+  const problem = putProblem(before, spec)
+  if (problem !== undefined)
+    throw new SynodError('topic-config-differs', problem.detail, { ...problem, facts: differs?.facts ?? {} })
+  caller.changes?.set('existed', true)
+  // Change only the revision that was checked.
+  const change = { partitions: spec.partitions, config: spec.config }
+  return { topic: await changeTopic(caller, name, change, ifRevision ?? before.revision), created: false }
+}
+
+function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
+  const after = topicSettings.merge(config, spec.config)
+  const replicationFactor = replicationFactorOf(partitions[0]!)
+  const fixed = fixedTopicProblem({ partitions: partitions.length, replicationFactor, config }, spec)
+  if (fixed !== undefined || (loweredLimits(config, after) === undefined && !compactsMore(config, after)))
+    return fixed
+  return {
+    detail: `Topic '${name}' exists, and these settings could delete some of its records. PUT never does that.`,
+    hint: sh`If you mean to, use PATCH, or: synod topic set ${name} NAME=VALUE`,
+  }
 }
 
 export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {

@@ -1,6 +1,6 @@
 import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
-import { resolveOffset } from '../client/calls.ts'
+import { createOnly, resolveOffset } from '../client/calls.ts'
 import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError } from '../process/errors.ts'
 import { mapConcurrently } from '../../base/collections.ts'
@@ -101,7 +101,7 @@ async function createReadOnly({ cluster }: BackupJob, planned: PlannedTopic): Pr
   const { name: topic, saved, replicationFactor, config, origin } = planned
   const readOnly = { ...config, origin, closed: false }
   const body = { partitions: saved.partitions.length, replicationFactor, config: readOnly }
-  await cluster.api.PUT(TOPIC, { params: { path: { topic } }, body })
+  await createOnly((headers) => cluster.api.PUT(TOPIC, { params: { path: { topic } }, headers, body }))
 }
 
 /** Restores the groups, schedules and webhooks of a topic whose records are stored, and makes it writable. */

@@ -9,6 +9,7 @@ import { GROUP_STATES } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { allItems, dataOf, type ClusterClient } from './cluster-client.ts'
+import { isProblemWith } from './errors.ts'
 import type { SelectionOptions } from './selection.ts'
 
 /** A cluster as one of its brokers sees it. */
@@ -69,6 +70,16 @@ export function stopCheckText(
     ...sentence('Too few replicas would be in sync for', 'stops'),
     ...sentence('No leader answers for', 'unknown'),
   ].join(' ')
+}
+
+/** Sends a PUT of a topic or group that never changes an existing one. If that matches, a second PUT only fetches it. */
+export async function createOnly<Result>(
+  put: (headers: Readonly<Record<string, string>>) => Promise<Result>,
+): Promise<Result> {
+  return put({ 'if-none-match': '*' }).catch((error: unknown) => {
+    if (!isProblemWith(error, 'already-exists')) throw error
+    return put({})
+  })
 }
 
 export function getTopic({ api }: ClusterClient, topic: string): Promise<Schemas['Topic']> {

@@ -4,7 +4,7 @@ import { plural } from '../../base/display/words.ts'
 import { bytesText } from '../../base/sizes.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
-import { getTopic, listTopicNames } from '../client/calls.ts'
+import { createOnly, getTopic, listTopicNames } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retryForOption, setting } from '../process/arguments.ts'
@@ -122,7 +122,7 @@ async function list(options: ClientOptions & { prefix: string }, output: Output)
 async function create(name: string, options: CreateOptions, output: Output): Promise<void> {
   const { partitions, replicationFactor, set: config } = options
   const body = given({ partitions, replicationFactor, config })
-  const { data, response } = await options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, body })
+  const { data, response } = await createOnly((headers) => options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, headers, body }))
   const topic = data!
   if (options.json === true) output.line(JSON.stringify(topic))
   else {

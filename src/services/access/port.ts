@@ -80,6 +80,7 @@ export interface Access extends Owners {
     spec: IssuerSpec,
     ifVersion: string | undefined,
     by: Author,
+    onlyCreates?: boolean,
   ): Promise<Propagated<Issuer> & { readonly isNew: boolean }>
   /** Errors: 'not-found', 'etag-mismatch'. */
   deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>>

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { hasCode, ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
+import { alreadyExists, hasCode, ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { notLeader } from '../../replication/errors.ts'
@@ -195,6 +195,7 @@ export function putRule(
         'This Idempotency-Key was already used for a different request.',
       )
     if (request.isRetryOnly === true) throw scheduleNotFound(name)
+    if (request.onlyCreates === true && before?.state === 'pending') throw alreadyExists('schedule', name)
     const record = Buffer.from(request.record, 'base64')
     const ids = { topic, name, requestId, fingerprint }
     const dueMs =

@@ -101,9 +101,9 @@ export class WebhookDirectory implements Webhooks {
     return this.#parts.controller.change(request)
   }
 
-  #putRequest(ref: WebhookRef, { url, headers, owner, secret }: WebhookSpec, by: Author) {
+  #putRequest(ref: WebhookRef, { url, headers, owner, secret, onlyCreates }: WebhookSpec, by: Author) {
     const secrets = { ...this.#rotation({ secret }), keepsSecret: secret === undefined }
-    return { kind: 'putWebhook', ...targetOf(ref), url, headers, owner, ...secrets, by } as const
+    return { kind: 'putWebhook', ...targetOf(ref), url, headers, owner, ...secrets, onlyCreates, by } as const
   }
 
   #rotation({ secret = newWebhookSecret(), graceMs = SECRET_GRACE_MS }: Parameters<Webhooks['rotate']>[1]) {

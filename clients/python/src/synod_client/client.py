@@ -17,7 +17,7 @@ from .groups.calls import GroupCalls
 from .groups.record import GroupRecord
 from .ingest import Ingest, IngestResult, Source
 from .pattern import PatternSubscription
-from .problem import NoResponse, SynodError
+from .problem import NoResponse, SynodError, SynodProblem
 from .produce import Payload, Produce
 from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
 from .schedules import ScheduleReceipt, Schedules
@@ -97,14 +97,18 @@ class SynodClient(GroupCalls):
     ) -> None:
         """Creates the topic, or verifies that it exists with these settings."""
         wanted = {"partitions": partitions, "replicationFactor": replication_factor, "config": config}
-        await self._brokers.request(
-            "PUT",
-            topic_path(topic),
-            headers={"content-type": "application/json"},
-            content=json.dumps(without_none(wanted)).encode(),
-            timeout=timeout,
-            max_tries=max_tries,
-        )
+        try:
+            await self._brokers.request(
+                "PUT",
+                topic_path(topic),
+                headers={"content-type": "application/json", "if-none-match": "*"},
+                content=json.dumps(without_none(wanted)).encode(),
+                timeout=timeout,
+                max_tries=max_tries,
+            )
+        except SynodProblem as problem:
+            if problem.code != "already-exists":
+                raise
 
     async def produce(
         self,

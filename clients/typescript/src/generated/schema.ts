@@ -37,8 +37,8 @@ export interface paths {
          */
         get: operations["getTopic"];
         /**
-         * Create a topic
-         * @description Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+         * Create a topic, or make it match the body
+         * @description An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. To make sure that a topic exists without ever changing it, send `If-None-Match: *`. Needs `manage:{topic}`.
          */
         put: operations["createTopic"];
         post?: never;
@@ -577,8 +577,8 @@ export interface paths {
          */
         get: operations["getGroup"];
         /**
-         * Create a consumer group
-         * @description The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+         * Create a consumer group, or make it match the body
+         * @description The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
          */
         put: operations["createGroup"];
         post?: never;
@@ -1353,7 +1353,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "already-exists" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -5536,7 +5536,7 @@ export interface components {
          *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
-         *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
+         *     - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
          *     - 413: `record-too-large`, `batch-too-large`
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
@@ -5570,6 +5570,8 @@ export interface components {
         "read-after-header": string;
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
+        /** @description `*`: only create, and never change what exists. */
+        "if-none-match-header": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
         /** @description The maximum number of items. */
@@ -5606,10 +5608,10 @@ export interface components {
         "broker-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
+        /** @description Apply the request only if the group still has this ETag. */
+        "if-match-header": string;
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
-        /** @description The ETag of a cached response. */
-        "if-none-match-header": string;
         /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
         "key-path": string;
         /** @description With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`. */
@@ -5618,8 +5620,6 @@ export interface components {
         "partition-query": number;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
-        /** @description Apply the request only if the group still has this ETag. */
-        "if-match-header": string;
         /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
         "apiKey-path": string;
         /** @description Your name for the issuer. */
@@ -5762,7 +5762,12 @@ export interface operations {
     createTopic: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description Apply the request only if the topic still has this ETag. */
+                "if-match"?: string;
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
+            };
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
@@ -5783,7 +5788,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description A matching topic already exists. */
+            /** @description The topic existed, and now matches. */
             200: {
                 headers: {
                     /** @description Identifies this revision of the topic, for If-Match. */
@@ -6375,6 +6380,8 @@ export interface operations {
             header?: {
                 /** @description Makes retries of this request safe until 10 minutes after the schedule has ended. */
                 "idempotency-key"?: string;
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
@@ -6573,7 +6580,7 @@ export interface operations {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The ETag of a cached response. */
-                "if-none-match"?: components["parameters"]["if-none-match-header"];
+                "if-none-match"?: string;
             };
             path: {
                 /** @description The name of a topic. */
@@ -6630,7 +6637,7 @@ export interface operations {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The ETag of a cached response. */
-                "if-none-match"?: components["parameters"]["if-none-match-header"];
+                "if-none-match"?: string;
             };
             path: {
                 /** @description The name of a topic. */
@@ -6747,7 +6754,7 @@ export interface operations {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The ETag of a cached response. */
-                "if-none-match"?: components["parameters"]["if-none-match-header"];
+                "if-none-match"?: string;
             };
             path: {
                 /** @description The name of a topic. */
@@ -6814,8 +6821,8 @@ export interface operations {
                 "expected-offset"?: components["parameters"]["expected-offset-header"];
                 /** @description Write only if the key still has the value with this ETag. `*` stands for any value. */
                 "if-match"?: string;
-                /** @description Write only if the key has no value. */
-                "if-none-match"?: "*";
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
                 "record-headers-base64"?: components["parameters"]["record-headers-base64-header"];
                 /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
@@ -6904,8 +6911,8 @@ export interface operations {
                 "expected-offset"?: components["parameters"]["expected-offset-header"];
                 /** @description Write only if the key still has the value with this ETag. `*` stands for any value. */
                 "if-match"?: string;
-                /** @description Write only if the key has no value. */
-                "if-none-match"?: "*";
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
@@ -7507,7 +7514,12 @@ export interface operations {
     createGroup: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description Apply the request only if the group still has this ETag. */
+                "if-match"?: components["parameters"]["if-match-header"];
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
+            };
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
@@ -7531,7 +7543,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description A matching group already exists. */
+            /** @description The group existed, and now matches. */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -7817,7 +7829,10 @@ export interface operations {
     putWebhook: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
+            };
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
@@ -8745,6 +8760,8 @@ export interface operations {
             header?: {
                 /** @description Apply the request only if the issuer still has this ETag. */
                 "if-match"?: string;
+                /** @description `*`: only create, and never change what exists. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
             };
             path: {
                 /** @description Your name for the issuer. */

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../../base/errors.ts'
 
 type Resource = 'topic' | 'group' | 'key' | 'issuer'
 
@@ -12,6 +12,25 @@ export function conditionalHeaders(resource: Resource, remark = '') {
     etagHeaders: z.object({ ETag: z.string().describe(etag) }),
     ifMatch: z.object({ 'if-match': z.string().optional().describe(condition) }),
   }
+}
+
+/** The header with which a PUT only creates. Not an enum, for which generators would declare a type per operation. */
+export const onlyCreateShape = {
+  'if-none-match': z
+    .string()
+    .regex(/^\*$/, 'A write takes only `*`.')
+    .optional()
+    .describe('`*`: only create, and never change what exists.'),
+}
+
+/** Whether a PUT has `If-None-Match: *`. Errors: 'invalid-parameter' if it also has If-Match. */
+export function onlyCreates(headers: {
+  readonly 'if-match'?: string | undefined
+  readonly 'if-none-match'?: string | undefined
+}): boolean {
+  if (headers['if-none-match'] === undefined) return false
+  if (headers['if-match'] === undefined) return true
+  throw invalidParameter('The request has If-Match and If-None-Match.', 'Send one of the two.')
 }
 
 /** A resource's ETag. It includes the id, because revisions restart when a resource is deleted and created again. */

@@ -13,6 +13,7 @@ import { withLatestTerms } from '../../service/read/history.ts'
 import { PAGE_BYTES, PAGE_RECORDS } from '../../service/read/page.ts'
 import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
+import { onlyCreates, onlyCreateShape } from '../api/etag.ts'
 import { keyConditionOf, keyEtag } from '../records/key-etag.ts'
 import { consistency, freshnessOf, readAfter, redirect, topicParams } from '../api/parameters.ts'
 import {
@@ -60,10 +61,7 @@ const writeHeaders = idempotencyHeaders.extend({
     .string()
     .optional()
     .describe('Write only if the key still has the value with this ETag. `*` stands for any value.'),
-  'if-none-match': z
-    .literal('*', 'A write takes only `*`.')
-    .optional()
-    .describe('Write only if the key has no value.'),
+  ...onlyCreateShape,
 })
 const WRITE_CODES = [...APPEND_CODES, ...KEY_INDEX_CODES, 'key-changed'] as const
 const CONDITIONS =
@@ -293,13 +291,10 @@ function keyOf(
   return key
 }
 
-function expectedOf({
-  'if-match': match,
-  'if-none-match': noneMatch,
-}: WriteInput['headers']): PlacedDraft['expected'] {
-  if (match === undefined) return noneMatch === undefined ? undefined : { expected: NO_VALUE }
-  if (noneMatch !== undefined)
-    throw invalidParameter('The request has If-Match and If-None-Match.', 'Send one of the two.')
+function expectedOf(headers: WriteInput['headers']): PlacedDraft['expected'] {
+  if (onlyCreates(headers)) return { expected: NO_VALUE }
+  const match = headers['if-match']
+  if (match === undefined) return undefined
   const condition = keyConditionOf(match)
   if (condition !== undefined) return condition
   throw invalidParameter(

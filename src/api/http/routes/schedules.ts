@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { invalidParameter } from '../../../base/errors.ts'
 import { timeText } from '../../../base/time/timestamp.ts'
 import { decodeScheduled } from '../../../services/schedules/port/scheduled-record.ts'
 import type { ListPosition, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
@@ -11,8 +12,9 @@ import {
   type ShownSchedule,
 } from '../../service/produce/schedules.ts'
 import { ProduceRequest } from '../../service/produce/write.ts'
-import { plainOptionsOf } from '../api/append-options.ts'
+import { appendOptionsOf } from '../api/append-options.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
+import { onlyCreates, onlyCreateShape } from '../api/etag.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenOf } from '../api/paging.ts'
 import { flagParameter, idempotencyKey, topicParams } from '../api/parameters.ts'
 import {
@@ -142,6 +144,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
           'idempotency-key': idempotencyKey.describe(
             'Makes retries of this request safe until 10 minutes after the schedule has ended.',
           ),
+          ...onlyCreateShape,
         }),
         body: {
           content: json(scheduleInputSchema, {
@@ -166,6 +169,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         ...PARTITION_MISSING,
         ...SCHEDULING_CODES,
         'too-many-partitions',
+        'already-exists',
         'idempotency-key-reused',
         'key-required',
         'key-misplaced',
@@ -176,11 +180,14 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     },
     body: 'batch',
     async handle(request, { params, headers }) {
+      if (request.incoming.headers['if-match'] !== undefined)
+        throw invalidParameter('A schedule has no ETag.', 'Leave If-Match out.')
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
         const asked = {
           name: params.schedule,
-          options: plainOptionsOf(request, headers),
+          options: appendOptionsOf(request, headers),
+          onlyCreates: onlyCreates(headers),
           ...parseSchedule(request),
         }
         const stored = await scheduleRecord(request, await write.findTopic([asked.placed]), asked)

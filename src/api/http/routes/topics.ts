@@ -6,7 +6,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { TERM_ID, TERMS_MAX, allTerms } from '../../../base/terms.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
+import { conditionalHeaders, etagOf, onlyCreates, onlyCreateShape, requiredRevision, requiredTag } from '../api/etag.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
 import { lookupConsistency, topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
@@ -19,7 +19,7 @@ import {
   time,
   topicNameSchema,
 } from '../api/schemas.ts'
-import { beginTerm, changeTopic, findTopic, findWholeTopic } from '../../service/topics.ts'
+import { beginTerm, changeTopic, findTopic, findWholeTopic, putTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(topicSettings)
@@ -138,16 +138,21 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'createTopic',
       tags: ['topics'],
       access: 'manage',
-      summary: 'Create a topic',
-      description: 'Does nothing if the topic exists and matches the body. Omitted fields are not compared.',
-      request: { params: topicParams, body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
+      summary: 'Create a topic, or make it match the body',
+      description:
+        'An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. ' +
+        'To make sure that a topic exists without ever changing it, send `If-None-Match: *`.',
+      request: { params: topicParams, headers: ifMatch.extend(onlyCreateShape), body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
       responses: {
-        200: jsonResponse('A matching topic already exists.', topicSchema, etagHeaders),
+        200: jsonResponse('The topic existed, and now matches.', topicSchema, etagHeaders),
         201: jsonResponse('Created.', topicSchema, etagHeaders),
       },
       problems: [
         ...INVALID_BODY,
         'topic-config-differs',
+        'already-exists',
+        'etag-mismatch',
+        'topic-not-found',
         'too-many-partitions',
         'upgrade-unfinished',
         'invalid-config',
@@ -159,7 +164,13 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { topic: name } = c.req.valid('param')
       const { partitions, replicationFactor, config } = c.req.valid('json')
       const spec = { partitions, replicationFactor, config: configChange(config) }
-      const { topic, created } = await c.env.direct.topics.create(name, spec, authorOf(c.env.principal))
+      const headers = c.req.valid('header')
+      const match = headers['if-match']
+      const conditions = {
+        onlyCreates: onlyCreates(headers),
+        ifRevision: match === undefined ? undefined : await revisionToChange(c.env, name, match),
+      }
+      const { topic, created } = await putTopic(c.env, name, spec, conditions)
       c.header('ETag', etagOf(topic))
       const body = await describe(c.env, topic)
       return created ? c.json(body, 201) : c.json(body, 200)

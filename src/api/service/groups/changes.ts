@@ -1,19 +1,51 @@
 // Changes to consumer groups. The HTTP route has checked the basic right; each function checks any further rights that it needs.
-import { configError, rejectInternalTopic } from '../../../base/errors.ts'
+import { alreadyExists, configError, groupConfigDiffers, hasCode, rejectInternalTopic } from '../../../base/errors.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { authorize } from '../../../services/access/requirements.ts'
 import type { GroupCopy, GroupRef, RecordSelection } from '../../../services/groups/port/groups.ts'
-import type { GroupConfig } from '../../../services/groups/port/settings.ts'
+import { groupDifferences, groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { RecordAction, RecordId } from '../../../services/groups/port/status.ts'
 import type { Caller } from '../caller.ts'
-import { findPartition, topicNotFound } from '../topics.ts'
+import { findPartition, topicNotFound, type PutConditions } from '../topics.ts'
 import { resolvePositions, type FirstUse } from './lookup.ts'
 import { authorizeOutflow, deadLetterOwnerOf } from './outflow.ts'
 
 type Settings = Pick<GroupCopy, 'config'>
 
-export async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse & Settings) {
+/** Creates the group, or changes the settings that `spec` names, which needs `manage`. Errors include 'group-config-differs'. */
+export async function putGroup(
+  caller: Caller,
+  ref: GroupRef,
+  spec: FirstUse & Settings,
+  { onlyCreates, ifRevision }: PutConditions,
+) {
+  if (ifRevision === undefined)
+    try {
+      const result = await createGroup(caller, ref, spec)
+      if (onlyCreates && !result.created) throw alreadyExists('group', ref.name)
+      return result
+    } catch (error) {
+      if (onlyCreates || !hasCode(error, 'group-config-differs')) throw error
+    }
+  authorizeSelection(caller, ref, spec)
+  const before = await caller.ports.groups.find(ref)
+  if (before === undefined) return createGroup(caller, ref, spec)
+  if (groupDifferences({ ...spec, config: { order: spec.config.order } }, before).length > 0)
+    throw groupConfigDiffers(ref.name, groupDifferences(spec, before))
+  const differing = groupSettings.names.filter(
+    (name) => name in spec.config && spec.config[name] !== before.config[name],
+  )
+  const config: Partial<GroupConfig> = Object.fromEntries(differing.map((name) => [name, spec.config[name]]))
+  if (Object.keys(config).length === 0) return { group: before, created: false }
+  authorize(caller.principal, 'manage', { topic: ref.topic.name })
+  caller.changes?.set('existed', true)
+  const change = { paused: undefined, config }
+  const { group } = await alterGroup(caller, { ...ref, id: before.id }, change, ifRevision)
+  return { group, created: false }
+}
+
+async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse & Settings) {
   const { groups } = caller.ports
   const { mode, from, selection, config } = spec
   authorizeSelection(caller, ref, spec)

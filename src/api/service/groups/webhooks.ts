@@ -59,8 +59,9 @@ export async function putWebhook(
   await ports.webhooks.check(ref, spec, by)
   const existing = await ports.groups.find(group)
   const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from ?? 'latest'))
-  // Only a new group gets initial settings. For an existing one, `create` below just checks that the mode and selection match.
-  const initial = existing === undefined ? { ...WEBHOOK_GROUP_CONFIG, ...config } : {}
+  // Only a new group gets initial settings. For an existing one, `create` below just checks what cannot change.
+  const fixed = config.order === undefined ? {} : { order: config.order }
+  const initial = existing === undefined ? { ...WEBHOOK_GROUP_CONFIG, ...config } : fixed
   const deadLetterOwner = deadLetterOwnerOf(caller, config)
   await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial, deadLetterOwner })
   if (existing !== undefined && Object.keys(config).length > 0)

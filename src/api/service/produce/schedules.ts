@@ -36,6 +36,7 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly name: string | undefined
   readonly placed: PlacedDraft
   readonly options: AppendOptions
+  readonly onlyCreates?: boolean
   /** Whether the schedule comes from a backup. If so, it is accepted even while its topic is still being restored. */
   readonly isRestored?: boolean
   /** For a restored schedule: the API key that owned the original. It becomes the owner again only if the caller is an administrator. */

@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from 'synod-client/api'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
-import { checkedSegment, getGroup, groupPath, type NamedGroup } from '../../client/calls.ts'
+import { checkedSegment, createOnly, getGroup, groupPath, type NamedGroup } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
 import { selectionBody, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
@@ -128,10 +128,7 @@ async function create(
   const selection = selectionBody(run)
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }
-  const { data, response } = await run.cluster.api.PUT(GROUP_ROUTE, {
-    params,
-    body: given({ mode, from, selection, config }),
-  })
+  const { data, response } = await createOnly((headers) => run.cluster.api.PUT(GROUP_ROUTE, { params, headers, body: given({ mode, from, selection, config }) }))
   const group = data!
   const text =
     response.status === 201

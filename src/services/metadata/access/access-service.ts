@@ -250,13 +250,14 @@ export class AccessService implements Access {
     given: IssuerSpec,
     ifVersion: string | undefined,
     by: Author,
+    onlyCreates?: boolean,
   ): ReturnType<Access['putIssuer']> {
     const before = this.issuers()
       .filter((each) => each.kind === 'jwt')
       .find((each) => each.name === name)
     const spec = given.kind === 'jwt' ? await checkSource(given, before) : given
     const version = hash('sha256', JSON.stringify(spec), 'base64url').slice(0, 22)
-    return this.#changeIssuer({ kind: 'putIssuer', issuer: { ...spec, name, version }, ifVersion, by })
+    return this.#changeIssuer({ kind: 'putIssuer', issuer: { ...spec, name, version }, ifVersion, onlyCreates, by })
   }
 
   deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>> {

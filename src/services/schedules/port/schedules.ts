@@ -87,6 +87,8 @@ export interface PutSchedule extends ScheduleTiming {
   readonly fingerprint: string
   /** Only look for an earlier put with this `requestId`, and store nothing. If there is none, fail with 'schedule-not-found'. */
   readonly isRetryOnly?: boolean
+  /** If true, a pending schedule of this name gets 'already-exists'. */
+  readonly onlyCreates?: boolean
 }
 
 export interface ScheduleTarget {

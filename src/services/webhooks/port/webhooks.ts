@@ -24,6 +24,8 @@ export interface WebhookRef {
 /** Without `secret`, a new webhook gets a random one, and an existing one keeps its own. */
 export type WebhookSpec = Pick<Webhook, 'url' | 'headers' | 'owner'> & {
   readonly secret?: string | undefined
+  /** If true, an existing webhook gets 'already-exists'. */
+  readonly onlyCreates?: boolean | undefined
 }
 
 /** A webhook without its secrets. */

@@ -37,10 +37,10 @@ test('the Hono adapter keeps the global Request and Response, and accepts a non-
 
 test('PUT reports how an existing topic differs @long', async (t) => {
   const { api } = await openWithTopic(t, { partitions: 3 })
-  const differences = [{ field: 'partitions', actual: 3, asked: 4 }]
+  const differences = [{ field: 'partitions', actual: 3, asked: 2 }]
   await api
     .put('/v1/topics/t')
-    .send({ partitions: 4 })
+    .send({ partitions: 2 })
     .expect(problem('topic-config-differs', { differences }))
 })
 

@@ -22,7 +22,7 @@ test('administering groups @long', async (t) => {
     },
   )
 
-  await t.test('PUT creates a group once, and compares only what it names', async () => {
+  await t.test('PUT creates a group once, and its mode is fixed', async () => {
     const { group } = await scene([3, 1])
     const positions = [
       { partition: 0, nextOffset: 3 },

@@ -20,7 +20,7 @@ import { ruleProblem } from '../../../../services/access/rule-check.ts'
 import { RULE_GRANT } from '../../../../services/access/rules.ts'
 import { endingWork } from '../../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
-import { conditionalHeaders, requiredTag } from '../../api/etag.ts'
+import { conditionalHeaders, onlyCreates, onlyCreateShape, requiredTag } from '../../api/etag.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, count, givenTime, time } from '../../api/schemas.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../../server/credentials.ts'
@@ -161,14 +161,14 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
         'request needs credentials. If the source of the keys is new, the broker checks that it can fetch them.',
       request: {
         params,
-        headers: ifMatch,
+        headers: ifMatch.extend(onlyCreateShape),
         body: { content: json(issuerSpecSchema, ISSUER_SPEC), required: true },
       },
       responses: {
         200: jsonResponse('Replaced.', changedIssuerSchema, etagHeaders),
         201: jsonResponse('Created.', changedIssuerSchema, etagHeaders),
       },
-      problems: [...INVALID_BODY, 'invalid-config', ...CHANGE_CODES],
+      problems: [...INVALID_BODY, 'invalid-config', 'already-exists', ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
@@ -176,8 +176,9 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       // Do not reject a malformed If-Match yet: the audit log would record that failure with the request body, which may hold a private key
       // by mistake. `putIssuer` validates the body first, and invalid bodies are never logged.
       const ifVersion = requiredTag(c.req.header('if-match'))
+      const isOnlyNew = onlyCreates(c.req.valid('header'))
       const [stored, ended] = await endingWork(c.env, `issuer:${name}`, () =>
-        c.env.direct.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),
+        c.env.direct.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal), isOnlyNew),
       )
       c.header('ETag', `"${stored.value.version}"`)
       return c.json(

@@ -6,10 +6,10 @@ import type { GroupRef } from '../../../../services/groups/port/groups.ts'
 import { groupSettings } from '../../../../services/groups/port/settings.ts'
 import type { GroupInfo } from '../../../../services/groups/port/status.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
-import { alterGroup, createGroup, seekGroup } from '../../../service/groups/changes.ts'
+import { alterGroup, putGroup, seekGroup } from '../../../service/groups/changes.ts'
 import { findGroupRef, fullGroupId, type GroupAddress } from '../../../service/groups/lookup.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
-import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
+import { conditionalHeaders, etagOf, onlyCreates, onlyCreateShape, requiredRevision } from '../../api/etag.ts'
 import {
   CREATE_CODES,
   FROM_DOC,
@@ -116,23 +116,28 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'createGroup',
       tags: ['groups'],
       access: 'create-group',
-      summary: 'Create a consumer group',
+      summary: 'Create a consumer group, or make it match the body',
       description:
-        'The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and' +
-        ' `from` are not compared.',
-      request: { params: groupParams, body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
+        'The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. ' +
+        'An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409.',
+      request: { params: groupParams, headers: ifMatch.extend(onlyCreateShape), body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
       responses: {
-        200: jsonResponse('A matching group already exists.', groupInfoSchema, etagHeaders),
+        200: jsonResponse('The group existed, and now matches.', groupInfoSchema, etagHeaders),
         201: jsonResponse('Created.', groupInfoSchema, etagHeaders),
       },
-      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config'],
+      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config', 'already-exists', 'etag-mismatch'],
     },
     handle: async (c) => {
       const { mode, from, config, selection: asked = {} } = c.req.valid('json')
       const selection = parseSelection(asked, 'invalid-field')
-      const ref = await findGroupRef(c.env, c.req.valid('param'))
+      const [address, headers] = [c.req.valid('param'), c.req.valid('header')]
+      const isOnlyNew = onlyCreates(headers)
+      const { ref, ifRevision } =
+        headers['if-match'] === undefined
+          ? { ref: await findGroupRef(c.env, address), ifRevision: undefined }
+          : await groupToChange(c.env, address, headers['if-match'])
       const spec = { mode, from, selection, config: configChange(config) }
-      const { group, created } = await createGroup(c.env, ref, spec)
+      const { group, created } = await putGroup(c.env, ref, spec, { onlyCreates: isOnlyNew, ifRevision })
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
       return created ? c.json(body, 201) : c.json(body, 200)

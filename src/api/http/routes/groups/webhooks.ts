@@ -22,6 +22,7 @@ import {
 import { HEADER_NAME } from '../../../service/produce/record-limits.ts'
 import { findPermittedTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
+import { onlyCreates, onlyCreateShape } from '../../api/etag.ts'
 import { CREATE_CODES, GROUP_CODES, groupNameSchema } from '../../api/group-schemas.ts'
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { integerParameter, topicParams } from '../../api/parameters.ts'
@@ -175,13 +176,14 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
         'omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`.',
       request: {
         params,
+        headers: z.object(onlyCreateShape),
         body: { content: json(specSchema, { url: 'http://localhost:3000/orders' }), required: true },
       },
       responses: {
         200: jsonResponse('Replaced.', webhookSchema),
         201: jsonResponse('Created. Store `secret` now.', webhookSchema),
       },
-      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config', 'not-found'],
+      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config', 'not-found', 'already-exists'],
     },
     hidesBody: true,
     handle: async (c) => {
@@ -194,7 +196,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
       const config = configChange(fields.config)
       const change = { url, headers, secret: given, from: fields.from, selection, config }
-      const secret = await putWebhook(c.env, ref, change)
+      const secret = await putWebhook(c.env, ref, { ...change, onlyCreates: onlyCreates(c.req.valid('header')) })
       const body = { ...(await webhookJson(c.env, c.env.direct.webhooks.get(ref))), secret }
       return secret === undefined ? c.json(body, 200) : c.json(body, 201)
     },

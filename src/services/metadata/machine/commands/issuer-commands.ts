@@ -50,9 +50,11 @@ const storedIssuer = z.discriminatedUnion('kind', [
 const putIssuer = defineCommand({
   kind: 'putIssuer',
   ...ACCESS_CHANGE,
-  fields: { issuer: storedIssuer, ifVersion: FIELD.issuerVersion.optional() },
-  apply({ issuer, ifVersion }, { access }) {
+  fields: { issuer: storedIssuer, ifVersion: FIELD.issuerVersion.optional(), onlyCreates: z.boolean().optional() },
+  apply({ issuer, ifVersion, onlyCreates }, { access }) {
     const before = access.issuerTable.get(issuer.name)
+    if (onlyCreates === true && before !== undefined)
+      return rejectWith({ code: 'already-exists', detail: `The issuer '${issuer.name}' exists already.` })
     const others = access.issuers().filter((other) => other !== before)
     const problem = versionProblem(issuer.name, before, ifVersion) ?? conflict(issuer, others)
     if (problem !== undefined) return rejectWith(problem)

@@ -37,6 +37,7 @@ const putWebhook = defineCommand({
     url: z.string(),
     headers: z.record(z.string(), z.string()),
     owner: ownerField,
+    onlyCreates: z.boolean().optional(),
   },
   problem: putProblem,
   apply(command, tables) {
@@ -124,10 +125,12 @@ function storedWebhook(command: Target, tables: Tables): Webhook | undefined {
   return hasTopic(command, tables) ? tables.webhooks.get(key) : undefined
 }
 
-function putProblem(command: Target & Pick<Webhook, 'owner'>, tables: Tables): CommandProblem | undefined {
+function putProblem(command: Target & Pick<Webhook, 'owner'> & { readonly onlyCreates?: boolean | undefined }, tables: Tables): CommandProblem | undefined {
   if (!hasTopic(command, tables)) return topicGone(command.name)
   const { perOwner, perCluster } = WEBHOOK_LIMITS
   const before = storedWebhook(command, tables)
+  if (command.onlyCreates === true && before !== undefined)
+    return { code: 'already-exists', detail: `The webhook '${command.webhook}' exists already.` }
   const others = [...tables.webhooks.values()].filter((webhook) => webhook !== before)
   const ownCount = others.filter(({ owner }) => owner.group === command.owner.group).length
   if (ownCount < perOwner && others.length < perCluster) return undefined

@@ -128,7 +128,11 @@ public final class SynodClient implements AutoCloseable {
 
   /** The same, with any of {@code partitions}, {@code replicationFactor} and {@code config}. */
   public void createTopic(String topic, JsonObject spec) {
-    calls.send(new Request.Builder().url(path(topic).build()).put(jsonBody(spec))).close();
+    try {
+      calls.send(new Request.Builder().url(path(topic).build()).header("If-None-Match", "*").put(jsonBody(spec))).close();
+    } catch (SynodProblem problem) {
+      if (!problem.code().equals("already-exists")) throw problem;
+    }
   }
 
   public List<Receipt> produce(String topic, List<NewRecord> records) {
