@@ -33,7 +33,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const body = { partitions: Number(count), config: { retentionMs, ...(isCompacted && { cleanup }) } }
   const isName = TOPIC_NAME.test(topic)
   const create = async (): Promise<void> => {
-    await api.PUT('/v1/topics/{topic}', { params: { path: { topic }, header: { 'if-none-match': '*' } }, body })
+    await api.PUT('/v1/topics/{topic}', {
+      params: { path: { topic }, header: { 'if-none-match': '*' } },
+      body,
+    })
     go(topicLink(topic))
   }
   return (

@@ -25,7 +25,7 @@ export const ORDER = {
     'client',
     'supervisor',
     'dev',
-    ['backup', 'doctor', 'kubernetes', 'tls', 'transfer', 'worker'],
+    ['apply', 'backup', 'doctor', 'kubernetes', 'tls', 'transfer', 'worker'],
     'commands',
   ],
   'src/api/service': [

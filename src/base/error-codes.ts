@@ -337,7 +337,8 @@ export const ERRORS = {
   }),
   'group-config-differs': permanent({
     title: 'The consumer group exists with different settings',
-    cause: 'The request names a mode or a setting that the existing group does not have, and cannot change it.',
+    cause:
+      'The request names a mode or a setting that the existing group does not have, and cannot change it.',
     hint: 'Leave out what `differences` lists, change the group with PATCH, or use another group name.',
   }),
   'member-fenced': permanent({

@@ -1,5 +1,5 @@
 // Sizes as people write and read them, and settings that are written with a unit. See docs/conventions.md.
-import { parseDuration } from './time/duration.ts'
+import { exactDurationText, parseDuration } from './time/duration.ts'
 
 /** Each unit with its bytes, smallest first. */
 export const SIZE_UNITS = ['k', 'M', 'G', 'T'].flatMap((prefix, index): [name: string, bytes: number][] => [
@@ -23,9 +23,23 @@ export function bytesText(bytes: number): string {
   return unit === undefined ? `${bytes} B` : `${(bytes / unit[1]).toFixed(1)} ${unit[0]}`
 }
 
+/** What a numeric setting measures, judging by its name. */
+export function unitOf(name: string): 'duration' | 'size' | undefined {
+  if (name.endsWith('Ms')) return 'duration'
+  return name.includes('Bytes') ? 'size' : undefined
+}
+
+/** The inverse of `parseAmount`. A value that no unit fits stays a number. */
+export function amountText(name: string, value: number): string | number {
+  if (!Number.isSafeInteger(value) || value <= 0 || unitOf(name) === undefined) return value
+  if (unitOf(name) === 'duration') return exactDurationText(value) ?? value
+  const unit = SIZE_UNITS.findLast(([, bytes]) => value % bytes === 0)
+  return unit === undefined ? value : `${value / unit[1]}${unit[0]}`
+}
+
 /** Parses the value of a numeric setting. Its name says which units it takes, and what a plain number counts. Undefined if it is invalid. */
 export function parseAmount(name: string, text: string): number | undefined {
   if (/^-?\d+$/.test(text)) return Number(text)
-  if (name.endsWith('Ms')) return parseDuration(text)
-  return name.includes('Bytes') ? parseSize(text) : undefined
+  const unit = unitOf(name)
+  return unit && (unit === 'size' ? parseSize : parseDuration)(text)
 }

@@ -1,6 +1,7 @@
 import type { LevelRange } from './feature-level.ts'
 import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId, type TopicId } from './ids.ts'
 import type { History } from './terms.ts'
+import { majority } from './majority.ts'
 import type { ConfigProblem } from './settings.ts'
 import { hasKeyIndex, topicSettings, type TopicConfig } from './topic-settings.ts'
 
@@ -158,4 +159,18 @@ export function fixedTopicProblem(
   if (after.origin !== null && after.origin !== before.config.origin)
     return { field: 'origin', detail: 'Only a new topic can get an origin.', hint: 'Choose another name.' }
   return topicSettings.fixedProblem(before.config, after)
+}
+
+/** Checks the range of `minInSync`. Less than a majority would guarantee nothing; more than the replicas would reject every record. */
+export function minInSyncProblem(
+  minInSync: number | null,
+  replicationFactor: number,
+): ConfigProblem | undefined {
+  const lowest = majority(replicationFactor)
+  if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
+  return {
+    field: 'minInSync',
+    detail: `minInSync is ${minInSync}, but each partition has ${replicationFactor} replicas.`,
+    hint: `It must be ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
+  }
 }

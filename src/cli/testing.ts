@@ -7,6 +7,8 @@ import { createInterface } from 'node:readline'
 export interface TestClusterOptions {
   /** 1 to 7. Default: 3. One broker starts faster, but the cluster does not survive its death. */
   readonly brokers?: number | undefined
+  /** The path of a synod.yaml. The cluster starts with what it declares. */
+  readonly apply?: string | undefined
 }
 
 /** A broker keeps its addresses when it restarts. */
@@ -40,7 +42,8 @@ export interface TestCluster {
 /** Starts a cluster, and resolves when it takes records. See docs/testing.md. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   if (typeof options !== 'object') throw new TypeError('startCluster takes options, such as { brokers: 1 }.')
-  const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(options.brokers ?? 3)])
+  const apply = options.apply === undefined ? [] : ['--apply', options.apply]
+  const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(options.brokers ?? 3), ...apply])
   const { brokers, folder } = await dev.ask<Pick<TestCluster, 'brokers' | 'folder'>>()
   return {
     brokers,

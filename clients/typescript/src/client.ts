@@ -265,9 +265,11 @@ function writingCalls(
     createToken: (spec = {}, more = {}) => callJson(brokers, withJson('POST', '/v1/tokens', spec), more),
     async createTopic(topic, spec = {}, more = {}) {
       const headers = { ...JSON_HEADERS, 'if-none-match': '*' }
-      await call(brokers, { ...withJson('PUT', pathOf(topic), spec), headers }, more).catch((error: unknown) => {
-        if (!(error instanceof SynodProblem) || error.code !== 'already-exists') throw error
-      })
+      await call(brokers, { ...withJson('PUT', pathOf(topic), spec), headers }, more).catch(
+        (error: unknown) => {
+          if (!(error instanceof SynodProblem) || error.code !== 'already-exists') throw error
+        },
+      )
     },
     async produce(topic, records, more = {}) {
       checked(more, OPTIONS.produce)

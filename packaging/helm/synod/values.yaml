@@ -35,6 +35,15 @@ rollout:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 256Mi }
 
+# A Job that runs 'synod apply' after the rollout, with its pod settings (docs/apply.md).
+apply:
+  # The text of a synod.yaml, as from --set-file apply.file=synod.yaml. Without it, there is no Job.
+  file: ''
+  # A Secret with the variables that the file names.
+  existingSecret: ''
+  # Such as --prune and --yes.
+  extraArgs: []
+
 # A CronJob that runs 'synod backup create' (docs/backup.md).
 backup:
   # s3://bucket/prefix, or a folder such as /backup. Without a target, there is no CronJob.

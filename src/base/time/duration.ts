@@ -14,6 +14,13 @@ export function parseDuration(text: string): number | undefined {
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit as 's'], 0)
 }
 
+/** 90_000 -> '90s'. The inverse of `parseDuration`. Undefined if the count has too many digits for that. */
+export function exactDurationText(ms: number): string | undefined {
+  const [unit, unitMs] = Object.entries(UNIT_MS).findLast(([, size]) => ms % size === 0) ?? ['ms', 1]
+  const text = `${ms / unitMs}${unit}`
+  return DURATION.test(text) ? text : undefined
+}
+
 /** 90_000 -> '90 s'. Uses the largest unit that fits at least twice. */
 export function durationText(ms: number): string {
   const [unit, unitMs] = SHOWN_UNITS.find(([, size]) => ms >= 2 * size) ?? ['ms', 1]

@@ -225,3 +225,10 @@ export async function postBatch(
   const call = api.POST('/v1/topics/{topic}/batches', { params: { path: { topic } }, headers, ...source })
   return (await dataOf(call)).results
 }
+
+/** Lists all API keys, including the pseudo-key `anonymous`, which holds the grants of callers without credentials. */
+export async function listApiKeys({ api }: ClusterClient): Promise<Schemas['ApiKey'][]> {
+  const load = (page: object) =>
+    dataOf(api.GET('/v1/api-keys', { params: { query: { limit: 1_000, ...page } } }))
+  return allItems(load)
+}

@@ -58,6 +58,19 @@ async function recordsText(cluster: ClusterClient, topic: Schemas['Topic'], dele
   return isHarmless(loss) ? undefined : lossText(loss)
 }
 
+/** Sentences about the records that the new settings would delete. */
+export async function topicChangeLosses(cluster: ClusterClient, name: string, config: Partial<TopicConfig>) {
+  const topic = await countedTopic(cluster, name)
+  const trimmed = await recordsText(cluster, topic, { kind: 'settings', config })
+  const isCompacting =
+    compactsMore(topic.config, { ...topic.config, ...config }) &&
+    (await recordsText(cluster, topic, { kind: 'topic' })) !== undefined
+  const compacted = isCompacting
+    ? 'Compaction deletes all but the latest record of each key, and then tombstones.'
+    : []
+  return { losses: [trimmed ?? [], compacted].flat(), isCompacting }
+}
+
 /** Throws an error that asks for --yes if the new settings would delete records. */
 export async function checkTopicChange(
   cluster: ClusterClient,
@@ -66,22 +79,10 @@ export async function checkTopicChange(
 ): Promise<void> {
   // Invalid settings need no confirmation: the broker rejects them, and says why.
   if (topicSettings.boundsProblem(config) !== undefined) return
-  const topic = await countedTopic(cluster, name)
-  const trimmed = await recordsText(cluster, topic, { kind: 'settings', config })
-  const isCompacting =
-    compactsMore(topic.config, { ...topic.config, ...config }) &&
-    (await recordsText(cluster, topic, { kind: 'topic' })) !== undefined
-  if (trimmed === undefined && !isCompacting) return
-  const compacted = isCompacting
-    ? 'Compaction deletes all but the latest record of each key, and then tombstones.'
-    : []
+  const { losses, isCompacting } = await topicChangeLosses(cluster, name, config)
+  if (losses.length === 0) return
   const advice = isCompacting ? 'For latest values that keep their history, set keyIndex=true instead. ' : ''
-  throw await confirmationNeeded(
-    cluster,
-    `remove records from ${name}`,
-    [trimmed ?? [], compacted].flat(),
-    advice,
-  )
+  throw await confirmationNeeded(cluster, `remove records from ${name}`, losses, advice)
 }
 
 /** Throws an error that asks for --yes if the trim would delete records. A trim beyond the high watermark is refused. */
@@ -128,6 +129,11 @@ export async function unconfirmedErasure(
 }
 
 export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: string): Promise<CommandError> {
+  return confirmationNeeded(cluster, `delete ${name}`, await topicDeletionLosses(cluster, name))
+}
+
+/** Sentences about all that is deleted with a topic. */
+export async function topicDeletionLosses(cluster: ClusterClient, name: string): Promise<string[]> {
   const params = { path: { topic: name } }
   const topic = await countedTopic(cluster, name)
   const [records, groups, schedules] = await Promise.all([
@@ -153,10 +159,10 @@ export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: str
         ? plural(schedules.total, 'schedule')
         : [],
   ].flat()
-  return confirmationNeeded(cluster, `delete ${name}`, [
+  return [
     records ?? 'It has no records.',
     ...(others.length === 0 ? [] : [`It also deletes ${listText(others)}.`]),
-  ])
+  ]
 }
 
 /** Describes how many items a list has, judging by its first page. `page` is undefined if it could not be read. */

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander'
 import { localUrl } from '../client/probe.ts'
 import { brokerSpecs, type BrokerOptions } from '../dev/broker-specs.ts'
 import { lockFolder } from '../dev/cluster-file.ts'
-import { runForTests } from '../dev/for-tests.ts'
+import { runForTests, type SetUp } from '../dev/for-tests.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { untilReady, watchCluster, watchSlowStart } from '../dev/watch.ts'
 import { prepareAccess, welcomeText, type DevAccess, type DevCluster } from '../dev/welcome.ts'
@@ -18,6 +18,7 @@ interface DevOptions extends BrokerOptions {
   readonly port?: number
   readonly kafkaPort?: number
   readonly data: string
+  readonly apply?: string
   readonly json?: boolean
   readonly restart: boolean
   readonly forTests?: boolean
@@ -56,6 +57,7 @@ export function addDev(program: Command, output: Output): void {
     .option('--allowed-origins <list>', 'browser origins to allow in addition to localhost')
     .option('--any-origin-topics <list>', 'topics that every web page may write and read', 'demo')
     .option('--webhooks-allow <list>', 'internal networks that webhooks may call in addition to localhost')
+    .option('--apply <file>', 'topics, groups and more to set up at each start, as with `synod apply`')
     .option('--json', 'print JSON lines')
     .option('--no-restart', 'do not restart brokers that exit')
     .addOption(
@@ -66,7 +68,11 @@ export function addDev(program: Command, output: Output): void {
     )
     .action(async (options: DevOptions) => {
       try {
-        await (options.forTests === true ? runForTests : dev)(options, output)
+        const setUp: SetUp = async (urls, clusterSecret) => {
+          if (options.apply === undefined) return
+          await (await import('./apply.ts')).applyAtStart(options.apply, urls, clusterSecret, output)
+        }
+        await (options.forTests === true ? runForTests : dev)(options, output, setUp)
       } catch (error) {
         throw asCommandError(error)
       }
@@ -74,7 +80,7 @@ export function addDev(program: Command, output: Output): void {
 }
 
 /** Runs until Ctrl-C or SIGTERM. An error is thrown only after all brokers have stopped. */
-async function dev(options: DevOptions, output: Output): Promise<void> {
+async function dev(options: DevOptions, output: Output, setUp: SetUp): Promise<void> {
   const folder = resolve(options.data)
   const lock = await lockFolder(folder)
   try {
@@ -104,7 +110,7 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
     })
     try {
       const entry = await Promise.race([
-        bringUp(supervisor, { folder, host: options.host, clusterSecret: cluster.clusterSecret }),
+        bringUp(supervisor, { folder, host: options.host, clusterSecret: cluster.clusterSecret }, setUp),
         stopRequested.then(() => undefined),
       ]).finally(() => slowStart.stop())
       if (entry !== undefined) {
@@ -130,10 +136,13 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
 async function bringUp(
   supervisor: Supervisor,
   cluster: Omit<DevCluster, 'urls'>,
+  setUp: SetUp,
 ): ReturnType<typeof prepareAccess> {
   await supervisor.start()
   await untilReady(supervisor.running)
-  return prepareAccess({ ...cluster, urls: supervisor.running.map(({ url }) => url) })
+  const urls = supervisor.running.map(({ url }) => url)
+  await setUp(urls, cluster.clusterSecret)
+  return prepareAccess({ ...cluster, urls })
 }
 
 interface Reporter {

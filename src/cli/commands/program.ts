@@ -23,6 +23,10 @@ const COMMANDS: Readonly<
     summary: 'run a broker, or several with --processes',
     load: async () => (await import('./serve.ts')).addServe,
   },
+  apply: {
+    summary: 'make the cluster match a file of topics, groups, API keys and more',
+    load: async () => (await import('./apply.ts')).addApply,
+  },
   topic: {
     summary: 'list, create, show, change, trim, erase, export, import and delete topics',
     load: async () => (await light()).addTopic,

@@ -122,7 +122,9 @@ async function list(options: ClientOptions & { prefix: string }, output: Output)
 async function create(name: string, options: CreateOptions, output: Output): Promise<void> {
   const { partitions, replicationFactor, set: config } = options
   const body = given({ partitions, replicationFactor, config })
-  const { data, response } = await createOnly((headers) => options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, headers, body }))
+  const { data, response } = await createOnly((headers) =>
+    options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, headers, body }),
+  )
   const topic = data!
   if (options.json === true) output.line(JSON.stringify(topic))
   else {

@@ -20,8 +20,15 @@ import { untilReady } from './watch.ts'
 
 const LEADER_RETRY = { forMs: 10_000, note: () => {} }
 
+/** Runs when the brokers are ready, before that is reported. */
+export type SetUp = (urls: readonly string[], clusterSecret: string) => Promise<void>
+
 /** Runs until the standard input closes, which it also does when the test's process is killed. Then removes the brokers and their data. */
-export async function runForTests(options: BrokerOptions & ClusterRequest, output: Output): Promise<void> {
+export async function runForTests(
+  options: BrokerOptions & ClusterRequest,
+  output: Output,
+  setUp: SetUp,
+): Promise<void> {
   const stopRequested = stopRequest(() => {})
   const folder = mkdtempSync(join(tmpdir(), 'synod-cluster-'))
   try {
@@ -38,6 +45,10 @@ export async function runForTests(options: BrokerOptions & ClusterRequest, outpu
     }
     const start = async (): Promise<void> => {
       await startBrokers(supervisor)
+      await setUp(
+        supervisor.running.map(({ url }) => url),
+        cluster.clusterSecret,
+      )
       reply({ folder, brokers: supervisor.running.map(({ id, url, kafka }) => ({ id, url, kafka })) })
     }
     const started = start()

@@ -25,6 +25,8 @@ export const ALGORITHMS = [
   'PS384',
   'PS512',
 ] as const
+/** The members of a JSON Web Key that a broker keeps. */
+export const JWK_MEMBERS = ['kty', 'kid', 'alg', 'crv', 'x', 'y', 'n', 'e']
 export const CERTIFICATE_CLAIMS = ['cn', 'uri', 'dns'] as const
 
 export type Algorithm = (typeof ALGORITHMS)[number]

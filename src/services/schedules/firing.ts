@@ -12,7 +12,7 @@ import {
   type SingleTransaction,
   type Transactions,
 } from '../transactions/port/transactions.ts'
-import { nextTurn } from './due-times.ts'
+import { nextTurn } from './port/cron.ts'
 import type { OwnerChecks } from './owner-checks.ts'
 import type { ShardLog } from './shard-log.ts'
 import {

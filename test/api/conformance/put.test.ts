@@ -11,18 +11,18 @@ const TOPIC = '/v1/topics/{topic}'
 const HOOK = 'https://receiver.invalid/a'
 const issuer = (grant: string) => ({ kind: 'certificate', rules: [{ claim: 'cn', grants: [grant] }] })
 
-/** By path: two bodies, and what a GET shows of the difference between them. */
-const RESOURCES: Readonly<Record<string, readonly [object, object, (shown: any) => unknown]>> = {
-  [TOPIC]: [{ config: { keyIndex: true } }, { config: { maxLagMs: 500 } }, (it) => it.config.maxLagMs],
-  [`${TOPIC}/groups/{group}`]: [{ mode: 'queue' }, { config: { retryMs: 5 } }, (it) => it.config.retryMs],
-  [`${TOPIC}/webhooks/{webhook}`]: [{ url: HOOK }, { url: `${HOOK}b` }, (it) => it.url],
+/** By path: two bodies, and the field in which a GET shows their difference. */
+const RESOURCES: Readonly<Record<string, readonly [object, object, string]>> = {
+  [TOPIC]: [{ config: { keyIndex: true } }, { config: { maxLagMs: 500 } }, 'config'],
+  [`${TOPIC}/groups/{group}`]: [{ mode: 'queue' }, { config: { retryMs: 5 } }, 'config'],
+  [`${TOPIC}/webhooks/{webhook}`]: [{ url: HOOK }, { url: `${HOOK}b` }, 'url'],
   [`${TOPIC}/schedules/{schedule}`]: [
     { cron: '@yearly', key: 'k', value: 1 },
     { cron: '@yearly', key: 'k', value: 2 },
-    (it) => it.value,
+    'value',
   ],
-  [`${TOPIC}/values/{key}`]: [{ n: 1 }, { n: 2 }, (it) => it.n],
-  '/v1/issuers/{issuer}': [issuer('observe'), issuer('operate'), (it) => it.rules],
+  [`${TOPIC}/values/{key}`]: [{ n: 1 }, { n: 2 }, 'n'],
+  '/v1/issuers/{issuer}': [issuer('observe'), issuer('operate'), 'rules'],
 }
 
 test('PUT has one meaning @long', async (t) => {
@@ -38,11 +38,11 @@ test('PUT has one meaning @long', async (t) => {
     assert.deepEqual(found.sort(), Object.keys(RESOURCES).sort())
   })
 
-  for (const [template, [first, second, pick]] of Object.entries(RESOURCES))
+  for (const [template, [first, second, field]] of Object.entries(RESOURCES))
     await t.test(template, async () => {
       const path = template.replaceAll(/\{\w+\}/g, 'a')
       const create = (body: object) => api.put(path).set('If-None-Match', '*').send(body)
-      const show = async () => pick((await api.get(path).expect(200)).body)
+      const show = async () => (await api.get(path).expect(200)).body[field]
       await create(first).expect(201)
       const before = await show()
       await create(first).expect(412)
@@ -83,8 +83,17 @@ test('PUT has one meaning @long', async (t) => {
     const put = (body: object) => api.put('/v1/topics/b').send(body)
     await put({ partitions: 2, config: { retentionMs: 60_000 } }).expect(201)
     await put({ partitions: 3, config: { retentionMs: 90_000 } }).expect(200)
-    const configs = [{ retentionMs: 60_000 }, { cleanup: 'compact' }, { dedupWindowCount: 1 }, { origin: 'x' }]
-    for (const body of [{ partitions: 2 }, { replicationFactor: 3 }, ...configs.map((config) => ({ config }))])
+    const configs = [
+      { retentionMs: 60_000 },
+      { cleanup: 'compact' },
+      { dedupWindowCount: 1 },
+      { origin: 'x' },
+    ]
+    for (const body of [
+      { partitions: 2 },
+      { replicationFactor: 3 },
+      ...configs.map((config) => ({ config })),
+    ])
       await put(body).expect(problem('topic-config-differs'))
     const order = { config: { order: 'key' } }
     for (const body of [{ mode: 'ordered' }, { selection: { keys: ['k'] } }, order])

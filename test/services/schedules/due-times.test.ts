@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextTurn } from '../../../src/services/schedules/due-times.ts'
+import { nextTurn } from '../../../src/services/schedules/port/cron.ts'
 
 /** Each turn counts from just after the previous one, as the firing does. */
 function turns(cron: string, timeZone: string, after: string, count: number): string[] {

@@ -58,6 +58,8 @@ const OTHER_VALUES = [
 
 const BACKUP_TO_FOLDER = ['--set', 'backup.target=/backup,backup.existingClaim=backups']
 
+const APPLY = ['--set-json', JSON.stringify({ apply: { file: 'topics:\n  declared:\n' } })]
+
 const helm = (...args: string[]): string => runProgram(installedProgram('helm'), args)
 const render = (t: TestContext, ...values: string[]): string =>
   helm('template', 'log', buildHelmChart(tempDir(t)), '--namespace', 'shop', ...values)
@@ -149,15 +151,15 @@ check('the rendered objects match the schemas of Kubernetes', (t) => {
     const { status, stdout } = spawnSync(pythonTool('kubernetes-validate'), args, { encoding: 'utf8' })
     return { status, stdout }
   }
-  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
+  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER, ...APPLY)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
   assert.deepEqual(validate(objects), { status: 0, stdout: '' })
   assert.notEqual(validate(objects.replace('podManagementPolicy', 'podPolicy')).status, 0)
 })
 
 check(
-  "the chart's pods form a closed cluster, the command in its notes prints the first key, and its CronJob takes a backup",
+  "the chart's pods form a closed cluster, the command in its notes prints the first key, and its Jobs take a backup and apply a file",
   async (t) => {
-    const resources = resourcesOf(t, ...BACKUP_TO_FOLDER)
+    const resources = resourcesOf(t, ...BACKUP_TO_FOLDER, ...APPLY)
     const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet')!
     const container = spec.template.spec.containers[0]!
     const { args, ports, readinessProbe, volumeMounts } = container
@@ -205,6 +207,11 @@ check(
     )
     const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
     assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 API key/)
+    const apply = resources.findLast((each) => each.kind === 'Job' && each.metadata.name === 'log-apply')!
+    assert.match(
+      await outputOf(startJob(t, containers, apply.spec.template.spec, resources)),
+      /\+ topic declared/,
+    )
     await assertCleanStop(pods)
   },
 )

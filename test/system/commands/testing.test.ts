@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { test, type TestContext } from 'node:test'
 import { Kafka, logLevel } from 'kafkajs'
@@ -18,6 +18,16 @@ const { startCluster } = createRequire(import.meta.url)('synod/testing') as type
 async function assertDown(urls: readonly string[]): Promise<void> {
   for (const url of urls) await assert.rejects(fetch(`${url}/readyz`))
 }
+
+test('a cluster starts with what its file declares, or not at all', async (t) => {
+  const apply = `${tempDir(t)}/synod.yaml`
+  writeFileSync(apply, 'topics: { orders: { partitions: 2 } }')
+  const cluster = await startCluster({ brokers: 1, apply })
+  t.after(cluster.stop)
+  assert.equal(await cluster.leaderOf('orders', 1), '1')
+  writeFileSync(apply, 'topic:')
+  await assert.rejects(startCluster({ brokers: 1, apply }), /synod.yaml:1:1: There is no field 'topic'/)
+})
 
 test('records survive the death of the leader and of all brokers, and Kafka clients see them', async (t) => {
   const cluster = await startCluster()

@@ -6,7 +6,14 @@ import type { Topic } from '../../../base/topic.ts'
 import { TERM_ID, TERMS_MAX, allTerms } from '../../../base/terms.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { conditionalHeaders, etagOf, onlyCreates, onlyCreateShape, requiredRevision, requiredTag } from '../api/etag.ts'
+import {
+  conditionalHeaders,
+  etagOf,
+  onlyCreates,
+  onlyCreateShape,
+  requiredRevision,
+  requiredTag,
+} from '../api/etag.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
 import { lookupConsistency, topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
@@ -142,7 +149,11 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       description:
         'An existing topic keeps what the body omits. A change that is impossible, or could delete records, gets 409. ' +
         'To make sure that a topic exists without ever changing it, send `If-None-Match: *`.',
-      request: { params: topicParams, headers: ifMatch.extend(onlyCreateShape), body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
+      request: {
+        params: topicParams,
+        headers: ifMatch.extend(onlyCreateShape),
+        body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false },
+      },
       responses: {
         200: jsonResponse('The topic existed, and now matches.', topicSchema, etagHeaders),
         201: jsonResponse('Created.', topicSchema, etagHeaders),

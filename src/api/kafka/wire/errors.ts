@@ -67,6 +67,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'headers-too-large': 'INVALID_REQUEST',
   'search-too-long': 'INVALID_REQUEST',
   'idempotency-key-reused': 'INVALID_REQUEST',
+  'already-exists': 'INVALID_REQUEST',
   'etag-mismatch': 'INVALID_REQUEST',
   'key-changed': 'INVALID_REQUEST',
   'key-index-required': 'INVALID_REQUEST',

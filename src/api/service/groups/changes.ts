@@ -1,5 +1,11 @@
 // Changes to consumer groups. The HTTP route has checked the basic right; each function checks any further rights that it needs.
-import { alreadyExists, configError, groupConfigDiffers, hasCode, rejectInternalTopic } from '../../../base/errors.ts'
+import {
+  alreadyExists,
+  configError,
+  groupConfigDiffers,
+  hasCode,
+  rejectInternalTopic,
+} from '../../../base/errors.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { authorize } from '../../../services/access/requirements.ts'

@@ -9,8 +9,8 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
 import { printable, table } from '../../process/text.ts'
 import { withAdminOptions, type ClientOptions } from '../options.ts'
-import { warnOfEndedWork } from './owned-work.ts'
-import { hasNoOtherCredentials, relativeText, warnIfBehind, warningText } from './shared.ts'
+import { warnOfEndedWork, warnIfBehind, warningText } from '../../client/owned-work.ts'
+import { hasNoOtherCredentials, relativeText } from './shared.ts'
 
 const ISSUER = '/v1/issuers/{issuer}'
 /** The fields of an issuer in API responses that are not settings, and so are left out of a settings file. */

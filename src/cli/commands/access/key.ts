@@ -13,17 +13,21 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
 import { table } from '../../process/text.ts'
 import { withAdminOptions, withClientOptions, type ClientOptions } from '../options.ts'
-import { ownedText, ownedWorkOf, warnOfEndedWork } from './owned-work.ts'
+import {
+  ownedText,
+  ownedWorkOf,
+  warnOfEndedWork,
+  warnIfBehind,
+  warningText,
+} from '../../client/owned-work.ts'
+import { listApiKeys } from '../../client/calls.ts'
 import {
   fieldsText,
   hasNoOtherCredentials,
   isRealKey,
-  listApiKeys,
   relativeText,
   rightsFields,
   momentText,
-  warnIfBehind,
-  warningText,
   type Field,
 } from './shared.ts'
 

@@ -3,8 +3,9 @@ import type { Schemas } from 'synod-client/api'
 import { bytesText } from '../../../base/sizes.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
-import { allItems, dataOf, type ClusterClient } from '../../client/cluster-client.ts'
-import { errorColors, outColors, type Output } from '../../process/output.ts'
+import { listApiKeys } from '../../client/calls.ts'
+import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
+import { outColors } from '../../process/output.ts'
 
 export type Field = readonly [label: string, value: string | undefined]
 
@@ -27,26 +28,6 @@ export function rightsFields({
   ]
 }
 
-export function warningText(sentence: string): string {
-  return `${errorColors.yellow('Warning:')} ${sentence}`
-}
-
-/** Warns of brokers that did not confirm a change. `consequence` says what such a broker does until it has caught up. */
-export function warnIfBehind(
-  { brokersBehind }: { readonly brokersBehind: readonly string[] },
-  consequence: string,
-  output: Output,
-): void {
-  if (brokersBehind.length === 0) return
-  const who = `${brokersBehind.length === 1 ? 'Broker' : 'Brokers'} ${brokersBehind.join(', ')}`
-  output.note(
-    warningText(
-      `${who} did not confirm the change. A broker that is down catches up when it starts.\n` +
-        `One that runs but is cut off ${consequence}. Check with: synod broker list`,
-    ),
-  )
-}
-
 export function limitsText(limits: Readonly<Record<string, number>>): string {
   return Object.entries(limits)
     .map(([name, value]) => `${name}=${name.includes('Bytes') ? bytesText(value) : value}`)
@@ -62,13 +43,6 @@ export function relativeText(time: string): string {
   const aheadMs = Date.parse(time) - Date.now()
   if (Math.abs(aheadMs) < 2_000) return 'now'
   return aheadMs > 0 ? `in ${durationText(aheadMs)}` : `${durationText(-aheadMs)} ago`
-}
-
-/** Lists all API keys, including the pseudo-key `anonymous`, which holds the grants of callers without credentials. */
-export async function listApiKeys({ api }: ClusterClient): Promise<Schemas['ApiKey'][]> {
-  const load = (page: object) =>
-    dataOf(api.GET('/v1/api-keys', { params: { query: { limit: 1_000, ...page } } }))
-  return allItems(load)
 }
 
 export function isRealKey({ id }: Schemas['ApiKey']): boolean {

@@ -11,7 +11,7 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
 import { printable } from '../../process/text.ts'
-import { warningText } from '../access/shared.ts'
+import { warningText } from '../../client/owned-work.ts'
 
 export interface RunOptions {
   readonly json?: boolean

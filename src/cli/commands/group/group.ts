@@ -128,7 +128,9 @@ async function create(
   const selection = selectionBody(run)
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }
-  const { data, response } = await createOnly((headers) => run.cluster.api.PUT(GROUP_ROUTE, { params, headers, body: given({ mode, from, selection, config }) }))
+  const { data, response } = await createOnly((headers) =>
+    run.cluster.api.PUT(GROUP_ROUTE, { params, headers, body: given({ mode, from, selection, config }) }),
+  )
   const group = data!
   const text =
     response.status === 201

@@ -1,10 +1,9 @@
 import { createPublicKey, hash } from 'node:crypto'
-import type { Algorithm, PublicJwk } from '../issuers.ts'
+import { JWK_MEMBERS, type Algorithm, type PublicJwk } from '../issuers.ts'
 
 export const ISSUER_KEYS_MAX = 50
 /** The accepted RSA key sizes. Smaller keys can be broken, and larger ones make each forged JWT expensive to check. */
 const RSA_BITS = { min: 2_048, max: 8_192 }
-const MEMBERS = ['kty', 'kid', 'alg', 'crv', 'x', 'y', 'n', 'e']
 const SECRET_MEMBERS = ['d', 'k', 'priv']
 const FOREIGN = { use: 'is not meant for signatures', type: 'is not for a supported algorithm' }
 const KEY_TYPES: Readonly<Record<Algorithm, string>> = {
@@ -53,7 +52,7 @@ function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
   const { use = 'sig', key_ops: operations = ['verify'] } = jwk
   if (SECRET_MEMBERS.some((name) => name in jwk)) return 'contains a secret'
   if (use !== 'sig' || !Array.isArray(operations) || !operations.includes('verify')) return FOREIGN.use
-  const members = MEMBERS.filter((name) => jwk[name] !== undefined).map((name) => [name, jwk[name]])
+  const members = JWK_MEMBERS.filter((name) => jwk[name] !== undefined).map((name) => [name, jwk[name]])
   if (members.some(([, value]) => typeof value !== 'string')) return 'is malformed'
   const key = Object.fromEntries(members) as PublicJwk
   if (!Object.keys(KEY_TYPES).some((algorithm) => supports(key, algorithm as Algorithm))) return FOREIGN.type

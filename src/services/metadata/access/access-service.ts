@@ -257,7 +257,13 @@ export class AccessService implements Access {
       .find((each) => each.name === name)
     const spec = given.kind === 'jwt' ? await checkSource(given, before) : given
     const version = hash('sha256', JSON.stringify(spec), 'base64url').slice(0, 22)
-    return this.#changeIssuer({ kind: 'putIssuer', issuer: { ...spec, name, version }, ifVersion, onlyCreates, by })
+    return this.#changeIssuer({
+      kind: 'putIssuer',
+      issuer: { ...spec, name, version },
+      ifVersion,
+      onlyCreates,
+      by,
+    })
   }
 
   deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>> {

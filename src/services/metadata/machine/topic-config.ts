@@ -1,7 +1,6 @@
 import { requireLevel } from '../../../base/errors.ts'
-import { majority } from '../../../base/majority.ts'
 import type { ChangeOf, ConfigProblem } from '../../../base/settings.ts'
-import { TOPIC_NAME } from '../../../base/topic.ts'
+import { minInSyncProblem, TOPIC_NAME } from '../../../base/topic.ts'
 import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
 
 export function isTopicName(name: string): boolean {
@@ -11,17 +10,6 @@ export function isTopicName(name: string): boolean {
 /** The first problem of a complete configuration, if any. */
 export function configProblem(config: TopicConfig, replicationFactor: number): ConfigProblem | undefined {
   return topicSettings.boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
-}
-
-/** Checks the range of `minInSync`. Less than a majority would guarantee nothing; more than the replicas would reject every record. */
-function minInSyncProblem(minInSync: number | null, replicationFactor: number): ConfigProblem | undefined {
-  const lowest = majority(replicationFactor)
-  if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
-  return {
-    field: 'minInSync',
-    detail: `minInSync is ${minInSync}, but each partition has ${replicationFactor} replicas.`,
-    hint: `It must be ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
-  }
 }
 
 /** Validates a change to an existing topic. */

@@ -28,3 +28,10 @@ export interface Webhook {
 export function webhookKey({ topic, name }: Pick<Webhook, 'topic' | 'name'>): string {
   return `${topic}/${name}`
 }
+
+export function isReceiverUrl(text: string): boolean {
+  // Reject whitespace, control and invisible characters first, because the URL parser would silently drop some of them.
+  if (!/^https?:\/\/[^\s\p{Cc}\p{Cf}]+$/iu.test(text) || !URL.canParse(text)) return false
+  const { username, password, port } = new URL(text)
+  return username === '' && password === '' && port !== '0'
+}

@@ -120,12 +120,23 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       description:
         'The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. ' +
         'An existing group keeps its position and what the body omits. Changing it needs `manage`, and its mode, selection and `order` get 409.',
-      request: { params: groupParams, headers: ifMatch.extend(onlyCreateShape), body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
+      request: {
+        params: groupParams,
+        headers: ifMatch.extend(onlyCreateShape),
+        body: { content: json(groupSpecSchema, GROUP_SPEC), required: false },
+      },
       responses: {
         200: jsonResponse('The group existed, and now matches.', groupInfoSchema, etagHeaders),
         201: jsonResponse('Created.', groupInfoSchema, etagHeaders),
       },
-      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config', 'already-exists', 'etag-mismatch'],
+      problems: [
+        ...GROUP_CODES,
+        ...INVALID_BODY,
+        ...CREATE_CODES,
+        'invalid-config',
+        'already-exists',
+        'etag-mismatch',
+      ],
     },
     handle: async (c) => {
       const { mode, from, config, selection: asked = {} } = c.req.valid('json')

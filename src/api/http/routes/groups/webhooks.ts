@@ -4,6 +4,7 @@ import { timeText } from '../../../../base/time/timestamp.ts'
 import { webhookGroup } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import {
+  isReceiverUrl,
   WEBHOOK_NAME,
   WEBHOOK_NAME_HINT,
   WEBHOOK_SECRET,
@@ -183,7 +184,14 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
         200: jsonResponse('Replaced.', webhookSchema),
         201: jsonResponse('Created. Store `secret` now.', webhookSchema),
       },
-      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config', 'not-found', 'already-exists'],
+      problems: [
+        ...GROUP_CODES,
+        ...INVALID_BODY,
+        ...CREATE_CODES,
+        'invalid-config',
+        'not-found',
+        'already-exists',
+      ],
     },
     hidesBody: true,
     handle: async (c) => {
@@ -196,7 +204,10 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
       const config = configChange(fields.config)
       const change = { url, headers, secret: given, from: fields.from, selection, config }
-      const secret = await putWebhook(c.env, ref, { ...change, onlyCreates: onlyCreates(c.req.valid('header')) })
+      const secret = await putWebhook(c.env, ref, {
+        ...change,
+        onlyCreates: onlyCreates(c.req.valid('header')),
+      })
       const body = { ...(await webhookJson(c.env, c.env.direct.webhooks.get(ref))), secret }
       return secret === undefined ? c.json(body, 200) : c.json(body, 201)
     },
@@ -302,13 +313,6 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     },
   }),
 ]
-
-function isReceiverUrl(text: string): boolean {
-  // Reject whitespace, control and invisible characters first, because the URL parser would silently drop some of them.
-  if (!/^https?:\/\/[^\s\p{Cc}\p{Cf}]+$/iu.test(text) || !URL.canParse(text)) return false
-  const { username, password, port } = new URL(text)
-  return username === '' && password === '' && port !== '0'
-}
 
 async function list(
   context: RequestContext,

@@ -50,7 +50,11 @@ const storedIssuer = z.discriminatedUnion('kind', [
 const putIssuer = defineCommand({
   kind: 'putIssuer',
   ...ACCESS_CHANGE,
-  fields: { issuer: storedIssuer, ifVersion: FIELD.issuerVersion.optional(), onlyCreates: z.boolean().optional() },
+  fields: {
+    issuer: storedIssuer,
+    ifVersion: FIELD.issuerVersion.optional(),
+    onlyCreates: z.boolean().optional(),
+  },
   apply({ issuer, ifVersion, onlyCreates }, { access }) {
     const before = access.issuerTable.get(issuer.name)
     if (onlyCreates === true && before !== undefined)

@@ -125,7 +125,10 @@ function storedWebhook(command: Target, tables: Tables): Webhook | undefined {
   return hasTopic(command, tables) ? tables.webhooks.get(key) : undefined
 }
 
-function putProblem(command: Target & Pick<Webhook, 'owner'> & { readonly onlyCreates?: boolean | undefined }, tables: Tables): CommandProblem | undefined {
+function putProblem(
+  command: Target & Pick<Webhook, 'owner'> & { readonly onlyCreates?: boolean | undefined },
+  tables: Tables,
+): CommandProblem | undefined {
   if (!hasTopic(command, tables)) return topicGone(command.name)
   const { perOwner, perCluster } = WEBHOOK_LIMITS
   const before = storedWebhook(command, tables)

@@ -1,11 +1,10 @@
-// Describes the work that a key or an issuer owns, such as schedules and webhooks.
-import { sh } from '../../../base/codec/shell-word.ts'
+// Describes the work that a key or an issuer owns, such as schedules and webhooks, and warns of what a change of rights leaves open.
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
-import { plural } from '../../../base/display/words.ts'
-import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
-import type { Output } from '../../process/output.ts'
-import { namesText, printable } from '../../process/text.ts'
-import { warningText } from './shared.ts'
+import { plural } from '../../base/display/words.ts'
+import { dataOf, type ClusterClient } from './cluster-client.ts'
+import { errorColors, type Output } from '../process/output.ts'
+import { namesText, printable } from '../process/text.ts'
 
 type OwnedWork = Schemas['OwnedWork']
 
@@ -39,5 +38,25 @@ export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, out
   output.note(warningText(`This has stopped ${stopped}.`))
   output.note(
     sh`What has stopped keeps its data. To let another API key continue it: synod api-key take-over KEY ${owner}`,
+  )
+}
+
+export function warningText(sentence: string): string {
+  return `${errorColors.yellow('Warning:')} ${sentence}`
+}
+
+/** Warns of brokers that did not confirm a change. `consequence` says what such a broker does until it has caught up. */
+export function warnIfBehind(
+  { brokersBehind }: { readonly brokersBehind: readonly string[] },
+  consequence: string,
+  output: Output,
+): void {
+  if (brokersBehind.length === 0) return
+  const who = `${brokersBehind.length === 1 ? 'Broker' : 'Brokers'} ${brokersBehind.join(', ')}`
+  output.note(
+    warningText(
+      `${who} did not confirm the change. A broker that is down catches up when it starts.\n` +
+        `One that runs but is cut off ${consequence}. Check with: synod broker list`,
+    ),
   )
 }

@@ -1,0 +1,215 @@
+// Reads synod.yaml, and collects its faults with their places.
+import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type Document } from 'yaml'
+import { unknownNameHint, unknownWordHint } from '../../base/did-you-mean.ts'
+import { plural } from '../../base/display/words.ts'
+import { messageOf, SynodError } from '../../base/errors.ts'
+import { isJsonObject } from '../../base/json.ts'
+import { parseAmount, unitOf } from '../../base/sizes.ts'
+import { A_DURATION } from '../../base/time/duration.ts'
+import { parseTimestamp, timeText } from '../../base/time/timestamp.ts'
+import { GRANT_HINT } from '../../services/access/grants.ts'
+import { readNamedFile, variable } from '../client/credentials.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { VARIABLE, type Declaration, type Section, type Shape } from './schema.ts'
+
+export type FieldPath = readonly (string | number)[]
+
+interface Fault {
+  readonly path: FieldPath
+  readonly offset: number
+  readonly detail: string
+  readonly hint: string
+}
+
+const TYPE_TEXTS: Section<string> = {
+  object: 'fields, each as `name: value`',
+  array: 'a list, such as [a, b]',
+  string: 'a text',
+  boolean: 'true or false',
+}
+const UNIT_TEXTS = { duration: A_DURATION, size: 'a size such as 10GB or 512MiB' }
+const TOPIC_SECTIONS: readonly unknown[] = ['groups', 'webhooks', 'schedules']
+
+/** For `yaml`, which then keeps long integers exact as bigints. */
+export const EXACT_NUMBERS = {
+  intAsBigInt: true,
+  reviver: (_: unknown, value: unknown) =>
+    typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value,
+}
+
+export class DeclarationFile {
+  readonly name: string
+  readonly #lines = new LineCounter()
+  readonly #document: Document
+  readonly #faults: Fault[] = []
+
+  /** Errors: `usage` if the file cannot be read, or is not YAML. */
+  constructor(name: string) {
+    this.name = name
+    const options = { ...EXACT_NUMBERS, lineCounter: this.#lines, prettyErrors: false, merge: true }
+    const text = readNamedFile(name, name)
+    this.#document = parseDocument(text, options)
+    const hint = 'Check the indentation, and put a text in quotes if it has any of : # { } * @.'
+    for (const { pos, message, code } of [...this.#document.errors, ...this.#document.warnings])
+      this.#faults.push({
+        path: [],
+        // The parser sometimes points at the end of the line before.
+        offset: pos[0] + Math.max(0, text.slice(pos[0]).search(/\S/)),
+        detail: `${message}.`,
+        hint: code === 'DUPLICATE_KEY' ? 'Merge the two entries.' : hint,
+      })
+    this.throwFaults()
+  }
+
+  /** The content, with units converted. Until `throwFaults` has passed, only what `entries` returns has the declared types. */
+  read(shape: Shape): Declaration {
+    let content: unknown
+    try {
+      content = this.#document.toJS(EXACT_NUMBERS)
+    } catch (error) {
+      this.fault([], `${messageOf(error)}.`, 'Put a text in quotes if it begins with *.')
+    }
+    return (this.#checked(content ?? null, shape, []) ?? {}) as Declaration
+  }
+
+  /** The entries of a section that have no fault of their own. */
+  entries<Item>(path: FieldPath, section: Section<Item> | undefined): [string, Item, FieldPath][] {
+    return Object.entries(section ?? {}).flatMap(([name, item]): [string, Item, FieldPath][] => {
+      const at = [...path, name]
+      const isFaulty = this.#faults.some(
+        (fault) =>
+          at.every((part, index) => fault.path[index] === part) &&
+          !TOPIC_SECTIONS.includes(fault.path[at.length]),
+      )
+      return isFaulty ? [] : [[name, item, at]]
+    })
+  }
+
+  fault(path: FieldPath, detail: string, hint: string): void {
+    this.#faults.push({ path, offset: this.#offsetOf(path), detail, hint })
+  }
+
+  /** Runs a check of the brokers, and keeps its error as a fault. */
+  attempt<Result>(path: FieldPath, check: () => Result): Result | undefined {
+    try {
+      return check()
+    } catch (error) {
+      if (!(error instanceof SynodError)) throw error
+      this.fault(path, error.message, error.hint ?? '')
+      return undefined
+    }
+  }
+
+  /** Replaces each `${NAME}` with that variable. */
+  expand(path: FieldPath, text: string): string {
+    return text.replaceAll(VARIABLE, (_, name: string) => {
+      if (variable(name) === undefined)
+        this.fault(path, `The variable ${name} is not set.`, 'Set it in the environment of this command.')
+      return variable(name) ?? ''
+    })
+  }
+
+  /** Such as `synod.yaml:3:5`. For a field that the file lacks, it is the place of its parent. */
+  placeOf(path: FieldPath): string {
+    return this.#placeAt(this.#offsetOf(path))
+  }
+
+  /** Throws one error with all faults, if there are any. */
+  throwFaults(): void {
+    if (this.#faults.length === 0) return
+    const texts = this.#faults
+      .toSorted((a, b) => a.offset - b.offset)
+      .map(({ offset, detail, hint }) => `${this.#placeAt(offset)}: ${detail}\n  ${hint}`)
+    const head = `${this.name} has ${plural(texts.length, 'fault')}, so nothing was applied.`
+    throw new CommandError(EXIT.usage, [head, ...texts].join('\n\n'))
+  }
+
+  #placeAt(offset: number): string {
+    const { line, col } = this.#lines.linePos(offset)
+    return `${this.name}:${line}:${col}`
+  }
+
+  #offsetOf(path: FieldPath): number {
+    let [node, offset]: [unknown, number] = [this.#document.contents, 0]
+    for (const part of path) {
+      const pair = isMap(node)
+        ? node.items.find(({ key }) => isScalar(key) && String(key.value) === part)
+        : undefined
+      node = isSeq(node) ? node.items[Number(part)] : pair?.value
+      const start = pair?.key ?? node
+      if (isNode(start)) offset = start.range?.[0] ?? offset
+    }
+    return offset
+  }
+
+  /** Checks a value against its shape, and returns it as the API takes it. Undefined if it is invalid. */
+  #checked(given: unknown, shape: Shape, path: FieldPath): unknown {
+    const name = path.findLast((part) => typeof part === 'string') ?? 'The file'
+    const value = converted(given, shape, name)
+    if (!fits(value, shape)) {
+      // The message leaves the value out, because it could be a secret.
+      const subject = typeof path.at(-1) === 'number' ? `An item of ${name}` : name
+      this.fault(path, `${subject} is invalid.`, expectation(value, shape, name))
+      return undefined
+    }
+    const { items, properties, additionalProperties: rest, propertyNames, required = [] } = shape
+    if (Array.isArray(value) && items !== undefined)
+      return value.map((item, index) => this.#checked(item, items, [...path, index]))
+    if (!isJsonObject(value) || (properties ?? rest) === undefined) return value
+    for (const field of required.filter((each) => !Object.hasOwn(value, each)))
+      this.fault(path, `${name} has no ${field}.`, `Add it. ${properties?.[field]?.description ?? ''}`)
+    const members = Object.entries(value).map(([field, member]) => {
+      const own = properties !== undefined && Object.hasOwn(properties, field) ? properties[field] : rest
+      const at = [...path, field]
+      if (propertyNames !== undefined && !fits(field, propertyNames))
+        this.fault(at, `'${field}' is not a valid name.`, propertyNames.description ?? '')
+      if (own === false) this.fault(at, `There is no field '${field}' here.`, unknownFieldHint(field, shape))
+      return [field, typeof own === 'object' ? this.#checked(member, own, at) : member]
+    })
+    return Object.fromEntries(members)
+  }
+}
+
+function converted(value: unknown, { type, format }: Shape, name: string): unknown {
+  if (value === null && type === 'object') return {}
+  if (typeof value !== 'string') return value
+  if ([type].flat().includes('integer')) return parseAmount(name, value) ?? value
+  const ms = format === 'date-time' ? parseTimestamp(value) : undefined
+  return ms === undefined ? value : timeText(ms)
+}
+
+function fits(value: unknown, shape: Shape): boolean {
+  const { type, pattern = '', minimum = -Infinity, maximum = Infinity, maxLength = Infinity } = shape
+  const kind = value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value
+  const isKind = (each: string) => each === kind || (each === 'integer' && Number.isInteger(value))
+  if ((type !== undefined && ![type].flat().some(isKind)) || shape.enum?.includes(value) === false)
+    return false
+  if (typeof value === 'number') return value >= minimum && value <= maximum
+  if (typeof value !== 'string') return !Array.isArray(value) || value.length <= (shape.maxItems ?? Infinity)
+  if (shape.format === 'date-time') return parseTimestamp(value) !== undefined
+  return value.length <= maxLength && new RegExp(pattern).test(value)
+}
+
+function expectation(value: unknown, shape: Shape, name: string): string {
+  const { type = [], minimum = 0, maximum = Number.MAX_SAFE_INTEGER, description = '' } = shape
+  const [first = '', ...others] = [type].flat()
+  const orNull = others.includes('null') ? ', or null' : ''
+  if (shape.enum !== undefined) return unknownWordHint(name, String(value), shape.enum.map(String))
+  if (shape.format === 'date-time') return 'Use a time with its zone, such as 2030-01-31T12:00:00Z.'
+  if (first === 'integer') {
+    const unit = unitOf(name)
+    if (unit !== undefined && !Number.isInteger(value)) return `Use ${UNIT_TEXTS[unit]}${orNull}.`
+    const range =
+      maximum === Number.MAX_SAFE_INTEGER ? `of at least ${minimum}` : `from ${minimum} to ${maximum}`
+    return `Use a whole number ${range}${orNull}.`
+  }
+  if (first === 'array' && Array.isArray(value)) return `Use at most ${shape.maxItems} items.`
+  if (first !== 'string' || typeof value !== 'string') return `Use ${TYPE_TEXTS[first] ?? first}${orNull}.`
+  if (value.length > (shape.maxLength ?? Infinity)) return `Use at most ${shape.maxLength} characters.`
+  return name === 'grants' || name === 'within' ? GRANT_HINT : description
+}
+
+function unknownFieldHint(field: string, { properties = {} }: Shape): string {
+  const [parent] = Object.entries(properties).find(([, each]) => field in (each.properties ?? {})) ?? []
+  return parent === undefined ? unknownNameHint(field, Object.keys(properties)) : `Move it below ${parent}.`
+}

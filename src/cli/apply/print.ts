@@ -1,0 +1,124 @@
+// Writes the synod.yaml of a running cluster.
+import { isDeepStrictEqual } from 'node:util'
+import type { Schemas } from 'synod-client/api'
+import { Document, isScalar, visit } from 'yaml'
+import { groupBy, mapConcurrently } from '../../base/collections.ts'
+import { amountText } from '../../base/sizes.ts'
+import { ALGORITHMS } from '../../services/access/issuers.ts'
+import { ANONYMOUS } from '../../services/access/principal.ts'
+import { permits } from '../../services/access/requirements.ts'
+import { defaultGroupConfig } from '../../services/groups/port/settings.ts'
+import { listApiKeys } from '../client/calls.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import type { Output } from '../process/output.ts'
+import { namesText } from '../process/text.ts'
+import { TOOL_SETTINGS, type Section } from './schema.ts'
+import {
+  allWebhooks,
+  areAlike,
+  existingGroups,
+  existingIssuers,
+  existingSchedules,
+  existingTopics,
+  isExpired,
+  READS_AT_ONCE,
+  sectionOf,
+  TOPIC_DEFAULTS,
+  WEBHOOK_DEFAULTS,
+  without,
+  withSettings,
+} from './state.ts'
+import { exactJson } from './step.ts'
+
+const HEAD = ` yaml-language-server: $schema=synod.schema.json
+ For that file: synod apply --schema > synod.schema.json`
+
+/** Prints what the caller may see and manage, without defaults and without secrets. */
+export async function printDeclaration(
+  cluster: ClusterClient,
+  isJson: boolean,
+  output: Output,
+): Promise<void> {
+  const { grants } = await dataOf(cluster.api.GET('/v1/whoami'))
+  const all = [...(await existingTopics(cluster)).values()]
+  const own = all.filter(
+    ({ name, config }) => config.origin === null && permits(grants, 'send-out', { topic: name }),
+  )
+  const omitted = all.filter((topic) => !own.includes(topic)).map(({ name }) => name)
+  if (omitted.length > 0)
+    output.note(
+      `The file omits topics that are being restored, or for which you lack read or manage: ${namesText(omitted)}.`,
+    )
+  const webhooks = groupBy(await allWebhooks(cluster), ({ topic }) => topic)
+  const topics = await mapConcurrently(own, READS_AT_ONCE, async (topic) => {
+    return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [])] as const
+  })
+  const content = {
+    topics: sectionOf(topics),
+    ...(permits(grants, 'admin') && (await accessSections(cluster, output))),
+  }
+  if (isJson) return output.line(exactJson(content))
+  const document = new Document(content, { aliasDuplicateObjects: false })
+  document.commentBefore = HEAD
+  visit(document, { Seq: (_, list) => void (list.flow = list.items.every(isScalar)) })
+  output.line(document.toString({ flowCollectionPadding: false, lineWidth: 120 }).trimEnd())
+}
+
+async function topicEntry(
+  cluster: ClusterClient,
+  topic: Schemas['TopicSummary'],
+  webhooks: readonly Schemas['Webhook'][],
+) {
+  const groups = [...(await existingGroups(cluster, topic.name))].map(
+    ([name, { mode, selection, config = {} }]) =>
+      [name, { mode, selection, config: beyondDefaults(config, defaultGroupConfig(mode)) }] as const,
+  )
+  const hooks = webhooks.map(withSettings).map(({ name, url, headerNames, selection, config }) => {
+    const variableOf = (header: string) => `webhook_${name}_${header}`.toUpperCase().replaceAll(/\W/g, '_')
+    const headers = sectionOf(headerNames.map((header) => [header, `\${${variableOf(header)}}`]))
+    return [name, { url, headers, selection, config: beyondDefaults(config, WEBHOOK_DEFAULTS) }] as const
+  })
+  return {
+    partitions: topic.partitionCount,
+    config: beyondDefaults(without(topic.config, TOOL_SETTINGS), TOPIC_DEFAULTS),
+    groups: sectionOf(groups),
+    webhooks: sectionOf(hooks),
+    schedules: sectionOf([...(await existingSchedules(cluster, topic.name))]),
+  }
+}
+
+async function accessSections(cluster: ClusterClient, output: Output) {
+  const issuers = [...(await existingIssuers(cluster))].map(
+    ([name, issuer]) => [name, beyondDefaults(issuer, { algorithms: ALGORITHMS, blocked: [] })] as const,
+  )
+  const live = (await listApiKeys(cluster)).filter(
+    (key) => !isExpired(key) && (key.id !== ANONYMOUS || key.grants.length > 0),
+  )
+  const keys = [...groupBy(live, ({ name }) => name)].flatMap(([name, named]) => {
+    const { grants, limits, expiresAt } = named[0]!
+    if (areAlike(named))
+      return [
+        [
+          name,
+          {
+            grants,
+            limits: beyondDefaults(limits, {}),
+            expiresAt: named.length === 1 ? expiresAt : undefined,
+          },
+        ] as const,
+      ]
+    output.note(`The file omits the API keys named ${name}, because their rights differ. Rename all but one.`)
+    return []
+  })
+  return { issuers: sectionOf(issuers), apiKeys: sectionOf(keys) }
+}
+
+function beyondDefaults(fields: object, defaults: Section<unknown>): Section<unknown> | undefined {
+  const entries = Object.entries(fields)
+    .filter(([name, value]) => !isDeepStrictEqual(value, defaults[name]))
+    .map(
+      ([name, value]: [string, unknown]) =>
+        [name, typeof value === 'number' ? amountText(name, value) : value] as const,
+    )
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
+}

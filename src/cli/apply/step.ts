@@ -1,0 +1,131 @@
+// The steps that make a cluster match the file, and how they are shown.
+import { isDeepStrictEqual } from 'node:util'
+import type { Schemas } from 'synod-client/api'
+import { isJsonObject } from '../../base/json.ts'
+import { amountText } from '../../base/sizes.ts'
+import { missingGrants, type Requirement, type Target } from '../../services/access/requirements.ts'
+import type { ClusterClient } from '../client/cluster-client.ts'
+import { outColors } from '../process/output.ts'
+import { printable } from '../process/text.ts'
+import type { DeclarationFile, FieldPath } from './file.ts'
+import type { Section } from './schema.ts'
+
+export interface FieldChange {
+  readonly field: string
+  readonly from?: unknown
+  readonly to?: unknown
+}
+
+export interface PlannedStep {
+  readonly action: 'create' | 'change' | 'delete'
+  readonly kind: 'topic' | 'group' | 'webhook' | 'schedule' | 'issuer' | 'api-key'
+  readonly topic?: string
+  readonly name: string
+  /** The id of an API key. */
+  readonly id?: string
+  readonly changes?: readonly FieldChange[]
+  /** What the step destroys, in sentences. A step that has this field needs --yes. */
+  readonly losses?: readonly string[]
+  readonly path: FieldPath
+  /** Resolves with the body of the response. */
+  readonly run: (cluster: ClusterClient) => Promise<unknown>
+}
+
+export interface PlanOptions {
+  readonly prune?: boolean
+  readonly resendSecrets?: boolean
+  /** If false, nothing may print a secret. */
+  readonly showSecrets: boolean
+}
+
+/** What the parts of a plan are made from. They add to `notes` what they leave alone. */
+export interface Planning extends PlanOptions {
+  readonly cluster: ClusterClient
+  readonly caller: Schemas['Caller']
+  readonly file: DeclarationFile
+  readonly notes: string[]
+}
+
+/** With this header, a PUT fails if someone else has created the thing since the plan was made. */
+export const ONLY_NEW = { 'if-none-match': '*' }
+
+const SIGNS = { create: ['+', 'green'], change: ['~', 'yellow'], delete: ['-', 'red'] } as const
+const VALUE_LENGTH_MAX = 200
+
+/** Whether the caller has a right. If not, that is a fault at `path`. */
+export function hasRight({ caller, file }: Planning, path: FieldPath, need: Requirement, target?: Target) {
+  const missing = missingGrants(caller.grants, need, target)
+  if (missing.length > 0)
+    file.fault(
+      path,
+      `This needs ${missing.join(' and ')}, which ${caller.name} does not have.`,
+      'Use another API key, or remove this part from the file.',
+    )
+  return missing.length === 0
+}
+
+/** The fields in which two objects differ. Nested objects are compared field by field, and so are lists of them. */
+export function changesBetween(before: object, after: object, prefix = ''): FieldChange[] {
+  const [old, wanted] = [new Map<string, unknown>(Object.entries(before)), new Map(Object.entries(after))]
+  const hasFields = (value: unknown) =>
+    value === undefined || isJsonObject(value) || (Array.isArray(value) && value.some(isJsonObject))
+  return [...new Set([...wanted.keys(), ...old.keys()])].flatMap((name) => {
+    const [field, from, to] = [prefix + name, old.get(name), wanted.get(name) as unknown]
+    if (isDeepStrictEqual(from, to)) return []
+    const inner = hasFields(from) && hasFields(to) ? changesBetween(from ?? {}, to ?? {}, `${field}.`) : []
+    return inner.length > 0 ? inner : [{ field, from, to }]
+  })
+}
+
+/** The settings to send, so that `actual` has the declared values, and the defaults for all others except `kept`. */
+export function settingsChange<Config extends object>(
+  actual: Section<unknown>,
+  declared: Config | undefined,
+  defaults: Section<unknown>,
+  kept: readonly string[],
+): { readonly config: Config; readonly changes: FieldChange[] } {
+  const reset = Object.entries(defaults).filter(([name]) => name in actual && !kept.includes(name))
+  const differing = Object.entries({ ...Object.fromEntries(reset), ...declared }).filter(
+    ([name, value]) => !isDeepStrictEqual(actual[name], value),
+  )
+  const config = Object.fromEntries(differing)
+  const before = Object.fromEntries(differing.map(([name]) => [name, actual[name]]))
+  return { config: config as Config, changes: changesBetween(before, config, 'config.') }
+}
+
+/** Like `JSON.stringify`, but it writes a bigint as a number. */
+export function exactJson(value: unknown): string {
+  if (typeof value === 'bigint') return String(value)
+  if (Array.isArray(value)) return `[${value.map(exactJson).join()}]`
+  if (!isJsonObject(value)) return JSON.stringify(value)
+  const members = Object.entries(value).filter(([, member]) => member !== undefined)
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${exactJson(member)}`).join()}}`
+}
+
+export function stepTitle({ kind, topic, name, id }: PlannedStep): string {
+  return printable(
+    `${kind} ${topic === undefined ? '' : `${topic}/`}${name}${id === undefined || id === name ? '' : ` (${id})`}`,
+  )
+}
+
+export function stepText(step: PlannedStep): string {
+  const [sign, color] = SIGNS[step.action]
+  const changes = (step.changes ?? []).map(({ field, from, to }) => {
+    const before = step.action === 'create' ? '' : `${valueText(field, from)} → `
+    return printable(`${field}: ${before}${valueText(field, to)}`)
+  })
+  const losses = (step.losses ?? []).map((loss) => outColors.red(loss))
+  return [outColors[color](`${sign} ${stepTitle(step)}`), ...changes, ...losses].join('\n    ')
+}
+
+function valueText(field: string, value: unknown): string {
+  if (value === undefined) return '(none)'
+  if (Array.isArray(value)) return `[${value.map((item) => valueText('', item)).join(', ')}]`
+  const text =
+    typeof value === 'number'
+      ? String(amountText(field, value))
+      : typeof value === 'string' && /^[^\n]+$/.test(value)
+        ? value
+        : exactJson(value)
+  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
+}

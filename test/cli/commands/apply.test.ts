@@ -1,0 +1,236 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parse } from 'yaml'
+import { z } from 'zod'
+
+import { checkedApi } from '../../api/http/support/open-gateway.ts'
+import { startLocalBroker } from '../../support/local-broker.ts'
+import { test } from '../../support/runner/tiers.ts'
+import { runHere } from '../run-command.ts'
+
+const EXAMPLE = /```yaml\n([^]*?)```/
+  .exec(readFileSync('docs/apply.md', 'utf8'))![1]!
+  .replace('example.org', 'invalid')
+
+test('synod apply @long', async (t) => {
+  const { publicUrl: url } = await startLocalBroker(t)
+  const folder = mkdtempSync(join(tmpdir(), 'synod-apply-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'synod.yaml')
+  const api = checkedApi(url)
+  const env: Record<string, string> = { SHOP_TOKEN: 'hush' }
+  const apply = (text: string, flags = '', more = {}) => {
+    writeFileSync(file, text)
+    return runHere(['apply', '-f', file, '--url', url, ...flags.split(' ').filter(Boolean)], {
+      ...env,
+      ...more,
+    })
+  }
+  const print = (flag: string) => runHere(['apply', flag, '--url', url], env)
+  const stepsOf = async (text: string, flags = '') => {
+    const { code, out, err } = await apply(text, `--json ${flags}`)
+    assert.equal(code, 0, err)
+    return JSON.parse(out).steps as { action: string; kind: string; name: string; secret?: string }[]
+  }
+  const titlesOf = async (text: string, flags = '') =>
+    (await stepsOf(text, flags)).map(({ action, kind, name }) => `${action} ${kind} ${name}`)
+  const get = async (path: string) => (await api.get(`/v1/${path}`).expect(200)).body
+  const faultsOf = async (text: string, more = {}) => {
+    const { code, err } = await apply(text, '', more)
+    assert.equal(code, 64, err)
+    return [...err.matchAll(/synod\.yaml:(\d+:\d+: .*)\n {2}\S/g)].map(([, fault]) => fault)
+  }
+  let shopKey = ''
+
+  await t.test('a dry run changes nothing, and a file cannot lock its user out', async () => {
+    assert.match(
+      (await apply(EXAMPLE, '--dry-run')).out,
+      /^\+ topic orders\n.*\n {4}config.retentionMs: 7d$/m,
+    )
+    assert.match((await faultsOf(EXAMPLE.replace('[admin]', '[observe]'))).join(), /The cluster is open/)
+    assert.deepEqual((await get('topics')).items, [])
+  })
+
+  await t.test('the example of the manual is created once, with each secret shown once', async () => {
+    const steps = await stepsOf(EXAMPLE)
+    const secrets = steps.filter(({ secret }) => secret !== undefined)
+    assert.deepEqual([steps.length, ...secrets.map(({ name }) => name)], [8, 'ops', 'shop', 'shop'])
+    assert.doesNotMatch(JSON.stringify(steps), /hush/)
+    env['SYNOD_API_KEY'] = secrets[0]!.secret!
+    shopKey = secrets[2]!.secret!
+    api.set('Authorization', `Bearer ${env['SYNOD_API_KEY']}`)
+    const { at } = (await api.patch('/v1/topics/orders/schedules/weekly').send({ delay: '300d' })).body
+    assert.deepEqual(await stepsOf(EXAMPLE, '--prune'), [])
+    assert.equal((await get('topics/orders/schedules/weekly')).at, at)
+    assert.equal((await get('topics/orders')).config.retentionBytes, 1e10)
+    assert.equal((await get('topics/orders/webhooks/shop')).problem, undefined)
+    assert.deepEqual(await titlesOf(EXAMPLE, '--resend-secrets'), ['change webhook shop'])
+  })
+
+  await t.test('what a broker stores in another form still matches', async () => {
+    const text = `
+topics:
+  odd:
+    groups: { g: { selection: { keys: [b, a, b] } } }
+    schedules:
+      long: { cron: '@yearly', value: { id: 12345678901234567891 } }
+      json: { cron: '@yearly', text: '{"a": 1}', contentType: application/json }
+      bytes: { cron: '@yearly', base64: aGk=, keyBase64: aGk=, headersBase64: { a: aGk= }, contentType: text/plain }
+issuers:
+  backend:
+    kind: jwt
+    issuer: https://shop.invalid
+    audience: [synod]
+    issuedAfter: 2020-01-01T01:00:00+01:00
+    jwks: { keys: [{ kty: OKP, crv: Ed25519, use: sig, alg: EdDSA, kid: a, x: 2bax0aMmZg4kV2nmPa4dbOc2Jk4vIFwHBBUPpBIxLeQ }] }
+    rules: [{ claim: level, value: 3, grants: ['read:odd'] }]
+apiKeys:
+  anonymous: { grants: ['read:odd'] }`
+    const { limits } = await get('api-keys/anonymous')
+    assert.equal((await stepsOf(text)).length, 7)
+    assert.deepEqual(await stepsOf(text), [])
+    assert.match((await api.get('/v1/topics/odd/schedules/long')).text, /12345678901234567891/)
+    assert.deepEqual((await get('api-keys/anonymous')).limits, limits)
+  })
+
+  await t.test('the printed file changes nothing, and fits the schema for editors', async () => {
+    const { out: printed } = await print('--print')
+    assert.match(printed, /^# yaml-language-server: \$schema=[^]*12345678901234567891[^]*retentionMs: 7d/)
+    assert.deepEqual(await stepsOf(printed, '--prune'), [])
+    const schema = z.fromJSONSchema(JSON.parse((await print('--schema')).out))
+    for (const text of [printed, EXAMPLE]) schema.parse(parse(text))
+    for (const wrong of ['7days', 'true'])
+      assert.ok(!schema.safeParse(parse(EXAMPLE.replace('7d', wrong))).success)
+  })
+
+  await t.test('all faults come with their places, and nothing is applied', async () => {
+    const text = `topics:
+  fresh:
+  typo: { config: { retentionMs: 7days, retentionbytes: 1 } }
+  orders:
+    partitions: 2
+    groups:
+      mailer: { mode: ordered }
+      other: { config: { deadLetterTopic: nowhere } }
+    webhooks:
+      plain: { url: 'https://a.invalid', secret: whsec_plain }
+      unset: { url: 'https://a.invalid', headers: { A: '\${UNSET}' } }
+    schedules:
+      never: { cron: 0 9 * *, value: 1 }
+apiKeys:
+  ops: { grants: [observe] }`
+    assert.deepEqual(await faultsOf(text), [
+      '3:21: retentionMs is invalid.',
+      "3:41: There is no field 'retentionbytes' here.",
+      '5:5: The number of partitions is 3, and cannot shrink.',
+      '7:17: The mode is "queue" and cannot be changed.',
+      '8:26: There is no topic nowhere.',
+      '10:42: secret is invalid.',
+      '11:53: The variable UNSET is not set.',
+      "13:16: The cron expression '0 9 * *' does not have five fields.",
+      '15:10: This would take admin away from the API key that you are using.',
+    ])
+    assert.deepEqual(await faultsOf('topics:\n  a:\n  a:\n'), ['3:3: Map keys must be unique.'])
+    assert.deepEqual(await faultsOf('topics:\n  orders:\napiKeys:', { SYNOD_API_KEY: shopKey }), [
+      '2:3: This needs manage:orders, which shop does not have.',
+      '3:1: This needs admin, which shop does not have.',
+    ])
+    await api.get('/v1/topics/fresh').expect(404)
+  })
+
+  await t.test('removed settings return to their defaults, and a key keeps its secret', async () => {
+    const text = EXAMPLE.replace(', retentionBytes: 10GB', '')
+      .replace('leaseMs: 1m, ', '')
+      .replace('produce:', 'read:')
+    assert.deepEqual(await titlesOf(text), [
+      'change topic orders',
+      'change group mailer',
+      'change api-key shop',
+    ])
+    assert.equal((await get('topics/orders')).config.retentionBytes, null)
+    assert.equal((await get('topics/orders/groups/mailer')).config.leaseMs, 30_000)
+    await checkedApi(url).get('/v1/topics/orders/records').auth(shopKey, { type: 'bearer' }).expect(200)
+  })
+
+  await t.test('a setting that deletes records needs --yes, and until then nothing is applied', async () => {
+    await api.post('/v1/topics/failed/records').send({ n: 1 }).expect(201)
+    const text = 'topics:\n  fresh:\n  failed: { config: { retentionMs: 1s } }'
+    const { code, out, err } = await apply(text)
+    assert.equal(code, 64)
+    assert.match(out + err, /deletes the only record[^]*--yes/)
+    await api.get('/v1/topics/fresh').expect(404)
+    assert.deepEqual(await titlesOf(text, '--yes'), ['create topic fresh', 'change topic failed'])
+  })
+
+  await t.test(
+    'a step that a broker rejects has its place, and the steps before it are reported',
+    async () => {
+      const text = 'topics:\n  late:\n    webhooks:\n      inside: { url: "http://10.0.0.1/" }'
+      const { code, out, err } = await apply(text, '--json')
+      assert.deepEqual([code, JSON.parse(out).applied, JSON.parse(out).steps.length], [1, false, 1])
+      assert.match(err, /synod.yaml:4:7: Could not create webhook late\/inside/)
+    },
+  )
+
+  await t.test(
+    '--prune asks, stays in the sections of the file, and keeps what is not for a file',
+    async () => {
+      await api.put('/v1/topics/_schemas').expect(201)
+      const restoring = '/v1/topics/restoring'
+      await api
+        .put(restoring)
+        .send({ config: { origin: 'backup' } })
+        .expect(201)
+      await api.put('/v1/topics/orders/schedules/once').send({ delay: '1d', value: 1 }).expect(201)
+      await api
+        .put(`${restoring}/copy/groups/kafka`)
+        .send({ mode: 'ordered', positions: [], createdByKafka: true })
+        .expect(({ ok }) => assert.ok(ok))
+      const text = `
+topics:
+  orders: { config: { retentionMs: 7d }, groups: {}, webhooks: {}, schedules: {} }
+  odd:
+apiKeys: {}`
+      assert.equal((await apply(text, '--prune')).code, 64)
+      assert.deepEqual(await titlesOf(text), [])
+      assert.deepEqual(await titlesOf(text, '--prune --yes'), [
+        'change api-key anonymous',
+        'delete group mailer',
+        'delete webhook shop',
+        'delete schedule weekly',
+        ...['failed', 'fresh', 'late'].map((name) => `delete topic ${name}`),
+        'delete api-key shop',
+      ])
+      await api
+        .patch(restoring)
+        .send({ config: { origin: null } })
+        .expect(200)
+      const rest = `${text.replace('  odd:', '  odd:\n  restoring: { groups: {} }')}\nissuers: { machines: { kind: certificate, rules: [] } }`
+      assert.deepEqual(await titlesOf(rest, '--prune --yes'), [
+        'change issuer machines',
+        'delete issuer backend',
+      ])
+      await get('topics/restoring/groups/kafka')
+    },
+  )
+
+  await t.test('keys of one name change together, unless their rights differ', async () => {
+    const create = (grant: string) =>
+      api
+        .post('/v1/api-keys')
+        .send({ name: 'twin', grants: [grant] })
+        .expect(201)
+    const text = 'apiKeys: { twin: { grants: [operate] } }'
+    await Promise.all([create('observe'), create('observe')])
+    assert.deepEqual(await titlesOf(text), ['change api-key twin', 'change api-key twin'])
+    await create('observe')
+    assert.deepEqual(await faultsOf(text), ['1:12: 3 API keys with different rights have the name twin.'])
+  })
+
+  await t.test('--no-show-secrets creates no API key', async () => {
+    const { out, err } = await apply('apiKeys: { new: { grants: [observe] } }', '--no-show-secrets')
+    assert.match(out + err, /Nothing to do[^]*synod api-key create new --grant observe/)
+  })
+})
