@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
+import { minifySync } from 'oxc-minify'
 
 const GZIP_BYTES_MAX = 188_000
 /** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
@@ -106,7 +107,7 @@ async function bundleScripts() {
   const files = new Map(
     [parts, page, docs]
       .flatMap(({ outputFiles }) => outputFiles)
-      .map(({ path, contents }) => [basename(path), gzipSync(contents, { level: 9 })]),
+      .map(({ path, contents }) => [basename(path), gzipSync(shrunk(path, contents), { level: 9 })]),
   )
   // The console never loads the files that only the documentation uses.
   const total = [parts, page]
@@ -126,6 +127,15 @@ async function bundleScripts() {
     frame: filled('console/docs/template.html', docs, 'docs'),
     inputs: [parts, page, docs].flatMap(({ metafile }) => Object.keys(metafile.inputs)),
   }
+}
+
+/** A second minifier saves another 2.5% of what browsers load, mostly by choosing names that compress better. */
+function shrunk(path, contents) {
+  if (!path.endsWith('.js')) return contents
+  const options = { module: true, compress: { target: OPTIONS.target } }
+  const { code, errors } = minifySync(path, Buffer.from(contents).toString(), options)
+  if (errors.length > 0) throw new Error(`Minifying ${path} failed: ${errors[0].message}`)
+  return code
 }
 
 function urlOf({ metafile }, entry) {
