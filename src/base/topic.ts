@@ -23,6 +23,7 @@ export function isInternalTopic(name: string): boolean {
 
 /** A status mentions a transaction only after it has held readers back for this long. Most end within milliseconds. */
 export const HELD_BACK_MS = 5_000
+export const HELD_BACK_HINT = 'To see its owner, or to abort it: synod transaction list'
 
 /** The default number of replicas. A cluster with fewer brokers puts one replica on each. */
 export const REPLICATION_FACTOR_DEFAULT = 3

@@ -473,6 +473,27 @@ func (e GroupStatusBlockedBy) Valid() bool {
 	}
 }
 
+// Defines values for GroupStatusKafka.
+const (
+	GroupStatusKafkaClassic  GroupStatusKafka = "classic"
+	GroupStatusKafkaConsumer GroupStatusKafka = "consumer"
+	GroupStatusKafkaOffsets  GroupStatusKafka = "offsets"
+)
+
+// Valid indicates whether the value is a known member of the GroupStatusKafka enum.
+func (e GroupStatusKafka) Valid() bool {
+	switch e {
+	case GroupStatusKafkaClassic:
+		return true
+	case GroupStatusKafkaConsumer:
+		return true
+	case GroupStatusKafkaOffsets:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GroupSummaryBlockedBy.
 const (
 	GroupSummaryBlockedByDelayed GroupSummaryBlockedBy = "delayed"
@@ -494,6 +515,27 @@ func (e GroupSummaryBlockedBy) Valid() bool {
 	case GroupSummaryBlockedByRunning:
 		return true
 	case GroupSummaryBlockedByShard:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GroupSummaryKafka.
+const (
+	GroupSummaryKafkaClassic  GroupSummaryKafka = "classic"
+	GroupSummaryKafkaConsumer GroupSummaryKafka = "consumer"
+	GroupSummaryKafkaOffsets  GroupSummaryKafka = "offsets"
+)
+
+// Valid indicates whether the value is a known member of the GroupSummaryKafka enum.
+func (e GroupSummaryKafka) Valid() bool {
+	switch e {
+	case GroupSummaryKafkaClassic:
+		return true
+	case GroupSummaryKafkaConsumer:
+		return true
+	case GroupSummaryKafkaOffsets:
 		return true
 	default:
 		return false
@@ -2763,6 +2805,9 @@ type GroupStatus struct {
 	// Id Changes if the group is deleted and created again.
 	Id string `json:"id"`
 
+	// Kafka Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+	Kafka *GroupStatusKafka `json:"kafka,omitempty"`
+
 	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag int64 `json:"lag"`
 
@@ -2818,6 +2863,9 @@ type GroupStatus struct {
 // GroupStatusBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
 type GroupStatusBlockedBy string
 
+// GroupStatusKafka Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+type GroupStatusKafka string
+
 // GroupSummary defines model for GroupSummary.
 type GroupSummary struct {
 	// BlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
@@ -2828,6 +2876,9 @@ type GroupSummary struct {
 
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
+
+	// Kafka Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+	Kafka *GroupSummaryKafka `json:"kafka,omitempty"`
 
 	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag int64 `json:"lag"`
@@ -2875,6 +2926,9 @@ type GroupSummary struct {
 
 // GroupSummaryBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
 type GroupSummaryBlockedBy string
+
+// GroupSummaryKafka Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+type GroupSummaryKafka string
 
 // GroupTotals Of all pages. Present with `sort=state`.
 type GroupTotals struct {
@@ -3847,7 +3901,10 @@ type ScheduleList struct {
 	// Problem Why schedules that are due are still waiting.
 	Problem *string `json:"problem,omitempty"`
 
-	// Total The number of schedules that the topic has.
+	// Scanned With `prefix` or `keyPrefix`: how many schedules were examined for this page.
+	Scanned *int64 `json:"scanned,omitempty"`
+
+	// Total The number of schedules that the topic has, whatever the filters.
 	Total int64 `json:"total"`
 }
 
@@ -5478,11 +5535,20 @@ type ProduceRecordParamsRedirect string
 
 // ListSchedulesParams defines parameters for ListSchedules.
 type ListSchedulesParams struct {
+	// Prefix List only names with this prefix.
+	Prefix *PrefixQuery `form:"prefix,omitempty" json:"prefix,omitempty"`
+
 	// Limit The maximum number of items.
 	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// KeyPrefix List only those whose record has a key with this prefix. It needs the right to read.
+	KeyPrefix *string `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
+
+	// Recurring `true` lists only those with `cron`.
+	Recurring *bool `form:"recurring,omitempty" json:"recurring,omitempty"`
 
 	// Encoded `true` gives each record as `encoded`, for an exact copy. It needs the right to read.
 	Encoded *bool `form:"encoded,omitempty" json:"encoded,omitempty"`
@@ -6770,7 +6836,7 @@ type ClientInterface interface {
 
 	// ListSchedules List the schedules of a topic by due time
 	//
-	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
 	ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -8502,7 +8568,7 @@ func (c *Client) ProduceRecord(ctx context.Context, topic TopicPath, params *Pro
 
 // ListSchedules List the schedules of a topic by due time
 //
-// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
 func (c *Client) ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13488,6 +13554,18 @@ func NewListSchedulesRequest(server string, topic TopicPath, params *ListSchedul
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
+		if params.Prefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Limit != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -13503,6 +13581,30 @@ func NewListSchedulesRequest(server string, topic TopicPath, params *ListSchedul
 		if params.PageToken != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyPrefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Recurring != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "recurring", *params.Recurring, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -15932,7 +16034,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListSchedulesWithResponse List the schedules of a topic by due time
 	//
-	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -21823,7 +21925,7 @@ func (c *ClientWithResponses) ProduceRecordWithResponse(ctx context.Context, top
 
 // ListSchedulesWithResponse List the schedules of a topic by due time
 //
-// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -23,6 +23,8 @@ interface TopicRows {
   /** The pending schedules by due time, except those held back by their owner's rights or rate limit. */
   readonly byDue: SortedRows<DuePosition>
   readonly held: HeldSchedules
+  /** The recurring schedules again, held back or not, so that listing them does not read all others. */
+  readonly recurring: SortedRows<DuePosition>
   /** The number of pending schedules for each `Owner.group`. */
   readonly counts: Map<string, number>
   readonly ends: SortedRows<EndRow>
@@ -61,6 +63,11 @@ export class ScheduleTable {
     if (rows === undefined) return []
     const both = [...rows.byDue.from(dueMs, offset, limit), ...rows.held.positions([dueMs, offset], limit)]
     return both.sort((a, b) => a[0] - b[0] || a[1] - b[1]).slice(0, limit)
+  }
+
+  /** Like `positions`, for the recurring schedules only. */
+  recurringPositions(topic: GroupId, [dueMs, offset]: DuePosition, limit: number): DuePosition[] {
+    return this.#topics.get(topic)?.recurring.from(dueMs, offset, limit) ?? []
   }
 
   /** The offsets of the first schedules that are due by this time, except those held back by their owner's rights or rate limit. */
@@ -111,6 +118,7 @@ export class ScheduleTable {
         byName: new SortedRows(5),
         byDue: new SortedRows(2),
         held: new HeldSchedules(),
+        recurring: new SortedRows(2),
         counts: new Map(),
         ends: new SortedRows(4),
       }
@@ -123,6 +131,7 @@ export class ScheduleTable {
       const [account, cost] = [accountOf(stored), costOf(stored)]
       this.#quota.add(account, cost)
       rows.byDue.add([dueMs, offset])
+      if (stored.recurrence !== undefined) rows.recurring.add([dueMs, offset])
       addToSum(rows.counts, stored.group, 1)
       return rows.byName.add([...key, dueMs, offset, this.#numberOf(account) * COST_RANGE + cost])
     }
@@ -143,6 +152,7 @@ export class ScheduleTable {
     rows.byName.delete(high, low)
     if (dueMs === HAS_ENDED) return
     if (!rows.held.delete(dueMs, offset)) rows.byDue.delete(dueMs, offset)
+    if (rows.recurring.get(dueMs, offset) !== undefined) rows.recurring.delete(dueMs, offset)
     const account = this.#accounts[Math.floor(charge / COST_RANGE)]!
     this.#quota.add(account, -(charge % COST_RANGE))
     addToSum(rows.counts, account[0], -1)

@@ -6,6 +6,7 @@ import type { Holder } from '../../base/pools/holder.ts'
 import type { Owner } from '../access/owner.ts'
 import { keyHash, type KeyHash } from '../log/port/key-hash.ts'
 import { cancelRule, moveRule, pendingOf, putRule, ScheduleChanges } from './changes.ts'
+import { readDuePage, scheduleTest } from './due-list.ts'
 import { agreedNowMs, firstDueMs } from './due-times.ts'
 import { dropSchedules } from './firing.ts'
 import {
@@ -27,8 +28,6 @@ import {
   type ScheduleId,
   type StoredSchedule,
 } from './stored-schedule.ts'
-
-const PAGE_BYTES_MAX = 1024 * 1024
 
 /** The fields that all calls have in common. */
 interface Asked {
@@ -96,37 +95,36 @@ export class ShardLeader {
     return this.#scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
   }
 
-  async list({ topic, from, limit, isComplete, holder }: Asked & ScheduleQuery): Promise<SchedulePage> {
-    const { shard } = this.parts
+  async list(query: Asked & ScheduleQuery): Promise<SchedulePage> {
+    const { topic, from, isComplete } = query
+    const { shard, node } = this.parts
     await shard.refresh()
     const status = {
       total: shard.table.pendingCount(topic),
       problem: this.scheduler.problemOf(topic, { withLimits: true }),
     }
     const [dueMs, fromOffset, since = shard.end] = from
-    if (dueMs === CHANGES_DUE_MS) return { ...(await this.#changedFrom(topic, fromOffset, limit)), ...status }
-    const positions = shard.table.positions(topic, [dueMs, fromOffset], limit + 1)
-    const offsets = positions.slice(0, limit).map(([, offset]) => offset)
-    const found = await shard.read(offsets, PAGE_BYTES_MAX, holder)
-    const items = found.filter((stored) => stored?.state === 'pending').map((each) => this.#scheduleOf(each))
-    const next = positions[found.length]
-    if (isComplete !== true) return { items, next, ...status }
-    if (next !== undefined) return { items, next: [next[0], next[1], since], ...status }
-    return { items, next: since < shard.end ? [CHANGES_DUE_MS, since] : undefined, ...status }
+    if (dueMs === CHANGES_DUE_MS) return { ...(await this.#changedFrom(fromOffset, query)), ...status }
+    const { items, next, searched } = await readDuePage(shard, node.clock, query)
+    const page = { items: items.map((each) => this.#scheduleOf(each)), searched, ...status }
+    if (isComplete !== true) return { ...page, next }
+    if (next !== undefined) return { ...page, next: [next[0], next[1], since] }
+    return { ...page, next: since < shard.end ? [CHANGES_DUE_MS, since] : undefined }
   }
 
   /** Lists the schedules changed from this offset on. Every change appends a record, so reading to the log end finds them all. */
   async #changedFrom(
-    topic: GroupId,
     from: number,
-    limit: number,
+    query: Asked & ScheduleQuery,
   ): Promise<Pick<SchedulePage, 'items' | 'next'>> {
+    const { topic, limit } = query
     const { shard } = this.parts
     if (from >= shard.end) return { items: [] }
     const page = await shard.scan(from)
     const current = page.schedules
       .filter((stored) => stored.state === 'pending')
       .filter((stored) => stored.topic === topic && shard.table.offsetOf(stored) === stored.offset)
+      .filter(scheduleTest(query))
     const next = current[limit]?.offset ?? page.next
     return {
       items: current.slice(0, limit).map((each) => this.#scheduleOf(each)),

@@ -26,6 +26,12 @@ test('synod schedule @long', async (t) => {
     const [, first, second] = (await schedule('list')).split('\n')
     assert.match(first!, /^a +\S+Z +in 3 h +- +anonymous +k +\{"id":12345678901234567890\}$/)
     assert.match(second!, /^b .* @yearly \(Asia\/Tokyo\) +anonymous +- +\\x1b\[2J$/)
+    assert.match(await schedule('list', '--recurring'), /^NAME.*\nb .*$/)
+    assert.match(await schedule('list', '--key-prefix k'), /^NAME.*\na .*$/)
+    assert.equal(
+      await schedule('list', '--recurring --prefix a'),
+      `Topic ${name} has no recurring schedules whose name begins with “a”.`,
+    )
     assert.match(
       await schedule('show', 'a'),
       /^Schedule a .*\nowner +anonymous\nkey +k\nvalue +\{"id":12345678901234567890\}$/,

@@ -159,6 +159,7 @@ test('when requests fail @long', async (t) => {
     const { produce, receiver, shows, group } = await hooked({ config: { retryMs: 0 } }, () => 410)
     await produce({ text: 'a' })
     await shows({ paused: true, failure: 'Status 410.' })
+    assert.match((await api.get(group)).body.verdict.message, /^Its receiver responded with 410 Gone/)
     receiver.respond = () => 200
     await api.patch(group).send({ paused: false }).expect(200)
     await shows({ lag: 0, parked: 0 })

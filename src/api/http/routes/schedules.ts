@@ -11,11 +11,12 @@ import {
   scheduleRecord,
   type ShownSchedule,
 } from '../../service/produce/schedules.ts'
+import { KEY_BYTES_MAX } from '../../service/produce/record-limits.ts'
 import { ProduceRequest } from '../../service/produce/write.ts'
 import { appendOptionsOf } from '../api/append-options.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { onlyCreates, onlyCreateShape } from '../api/etag.ts'
-import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenOf } from '../api/paging.ts'
+import { decodePageToken, LIST_LIMIT, listQuery, pageTokenOf } from '../api/paging.ts'
 import { flagParameter, idempotencyKey, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -104,7 +105,10 @@ const scheduleSchema = z
 
 const scheduleListSchema = listSchema(scheduleSchema)
   .extend({
-    total: count('The number of schedules that the topic has.'),
+    total: count('The number of schedules that the topic has, whatever the filters.'),
+    scanned: count(
+      'With `prefix` or `keyPrefix`: how many schedules were examined for this page.',
+    ).optional(),
     problem: z.string().optional().describe('Why schedules that are due are still waiting.'),
   })
   .openapi('ScheduleList')
@@ -206,11 +210,17 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       access: 'see-topic',
       summary: 'List the schedules of a topic by due time',
       description:
-        'A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two ' +
+        'A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two ' +
         'pages moves in the list, so it may appear twice, or without `complete` not at all.',
       request: {
         params: topicParams,
-        query: pageQuery.extend({
+        query: listQuery.extend({
+          keyPrefix: z
+            .string()
+            .max(KEY_BYTES_MAX)
+            .optional()
+            .describe('List only those whose record has a key with this prefix. It needs the right to read.'),
+          recurring: flagParameter('`true` lists only those with `cron`.'),
           encoded: flagParameter(
             '`true` gives each record as `encoded`, for an exact copy. It needs the right to read.',
           ),
@@ -224,17 +234,30 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async ({ env: exchange, req }) => {
       const { topic } = req.valid('param')
-      const { limit = LIST_LIMIT.default, pageToken, encoded = false, complete } = req.valid('query')
+      const {
+        limit = LIST_LIMIT.default,
+        pageToken,
+        encoded = false,
+        complete,
+        ...filter
+      } = req.valid('query')
       const position =
         pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15}(?: \d{1,15}){1,2}$/)
       const from = position.split(' ').map(Number) as unknown as ListPosition
-      const { items, next, ...status } = await listSchedules(exchange, topic, {
+      const { items, next, searched, ...status } = await listSchedules(exchange, topic, {
         from,
         limit,
+        prefix: filter.prefix,
+        keyPrefix: filter.keyPrefix,
+        recurringOnly: filter.recurring,
         isComplete: complete,
         needsRecords: encoded,
       })
-      const rest = JSON.stringify({ nextPageToken: next && pageTokenOf(next.join(' ')), ...status })
+      const rest = JSON.stringify({
+        nextPageToken: next && pageTokenOf(next.join(' ')),
+        scanned: searched?.count,
+        ...status,
+      })
       return send(
         exchange,
         `{"items":[${items.map((item) => scheduleJson(item, encoded)).join(',')}],${rest.slice(1)}`,

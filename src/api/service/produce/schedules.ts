@@ -125,12 +125,17 @@ export async function listSchedules(
   topicName: string,
   { needsRecords, ...query }: ScheduleQuery & { readonly needsRecords: boolean },
 ): Promise<Omit<SchedulePage, 'items'> & { readonly items: readonly ShownSchedule[] }> {
-  if (needsRecords) caller.authorize({ rule: 'read', topic: topicName })
+  // A search by key would reveal the keys, one character at a time.
+  if (needsRecords || query.keyPrefix) caller.authorize({ rule: 'read', topic: topicName })
   const topic = await findTopic(caller, topicName)
+  if (query.prefix || query.keyPrefix) caller.meter.check('readBytesPerSecond')
   const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
+  caller.meter.pay('readBytesPerSecond', page.searched?.bytes ?? 0)
   // Count the listed schedules against the caller's rate limit. A listing ends with the schedules that changed during paging. Such a page
   // always counts as full, because it reads the shard's log, however few of the changes concern this topic.
-  caller.meter.payScan(query.from[0] === CHANGES_DUE_MS ? CHANGES_PER_PAGE : page.items.length)
+  caller.meter.payScan(
+    query.from[0] === CHANGES_DUE_MS ? CHANGES_PER_PAGE : (page.searched?.count ?? page.items.length),
+  )
   return { ...page, items: page.items.map((schedule) => shown(caller, topic, schedule)) }
 }
 

@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { scheduleFilterText } from '../../../base/display/schedule-filter.ts'
 import { plural } from '../../../base/display/words.ts'
 import { checkedSegment } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
@@ -24,6 +25,13 @@ import { inputRecordJson, withDueOptions, type ProduceOptions } from '../produce
 
 const PATH = '/v1/topics/{topic}/schedules/{schedule}'
 const CELL_LENGTH = 40
+
+interface ListOptions extends ClientOptions {
+  readonly limit: number
+  readonly prefix?: string
+  readonly keyPrefix?: string
+  readonly recurring?: true
+}
 
 type Path = ReturnType<typeof schedulePath>
 
@@ -60,8 +68,11 @@ export function addSchedule(program: Command, output: Output): void {
   withClientOptions(
     schedule.command('list').description('list the schedules of a topic by due time').argument('<topic>'),
   )
+    .option('--prefix <text>', 'only those whose name begins with this')
+    .option('--key-prefix <text>', 'only those whose record has a key that begins with this')
+    .option('--recurring', 'only those with a cron expression')
     .option('--limit <count>', 'show at most this many', parseWhole, 100)
-    .action((topic: string, options: ClientOptions & { limit: number }) => list(topic, options, output))
+    .action((topic: string, options: ListOptions) => list(topic, options, output))
   named('show', 'show a schedule with its record', show)
   withDueOptions(named('move', 'change when a schedule is due, and keep its record', move))
   named('run', 'make a schedule due now', run)
@@ -87,13 +98,18 @@ async function put(path: Path, options: ProduceOptions, output: Output, value?: 
 
 async function list(
   topic: string,
-  { cluster, json, limit }: ClientOptions & { limit: number },
+  { cluster, json, limit, prefix, keyPrefix, recurring }: ListOptions,
   output: Output,
 ) {
+  const filter = { prefix, keyPrefix, recurring }
   const sources: string[] = []
   let page: Schemas['ScheduleList'] | undefined
   do {
-    const query = given({ pageToken: page?.nextPageToken, limit: Math.min(1_000, limit - sources.length) })
+    const query = given({
+      ...filter,
+      pageToken: page?.nextPageToken,
+      limit: Math.min(1_000, limit - sources.length),
+    })
     const params = { path: { topic: checkedSegment(topic) }, query }
     const text = await dataOf(cluster.api.GET('/v1/topics/{topic}/schedules', { params, parseAs: 'text' }))
     page = JSON.parse(text) as Schemas['ScheduleList']
@@ -101,10 +117,13 @@ async function list(
   } while (page.nextPageToken !== undefined && sources.length < limit)
   if (json === true) sources.forEach((source) => output.line(source))
   else if (page.total === 0) output.line(`Topic ${topic} has no schedules.`)
+  else if (sources.length === 0) output.line(`Topic ${topic} has no ${scheduleFilterText(filter, 0)}.`)
   else output.line(table(['NAME', 'DUE', '', 'REPEATS', 'OWNER', 'KEY', 'VALUE'], sources.map(rowOf)))
   if (page.nextPageToken !== undefined)
     output.note(
-      `These are the first ${sources.length} of ${plural(page.total, 'schedule')}. --limit shows more.`,
+      (prefix ?? keyPrefix ?? recurring) === undefined
+        ? `These are the first ${sources.length} of ${plural(page.total, 'schedule')}. --limit shows more.`
+        : 'Later schedules may match too. --limit shows more.',
     )
   if (page.problem !== undefined)
     output.note(`Due schedules are waiting. ${printable(page.problem.replace(/^[a-z-]+: /, ''))}`)

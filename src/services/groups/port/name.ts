@@ -23,6 +23,11 @@ export function webhookGroup(webhook: string): string {
   return WEBHOOK_GROUP_PREFIX + webhook
 }
 
+/** The name of the webhook that a consumer group belongs to, or undefined for an ordinary group. */
+export function webhookNameOf(group: string): string | undefined {
+  return isWebhookGroup(group) ? group.slice(WEBHOOK_GROUP_PREFIX.length) : undefined
+}
+
 export function isWebhookGroup(name: string): boolean {
   return name.startsWith(WEBHOOK_GROUP_PREFIX)
 }

@@ -61,6 +61,9 @@ export interface GroupVerdict {
   readonly message: string
 }
 
+/** How Kafka's consumers use a group: as members of the classic protocol, as members of KIP-848, or only to store their offsets. */
+export const KAFKA_USES = ['classic', 'consumer', 'offsets'] as const
+
 export interface GroupSummary {
   readonly verdict: GroupVerdict
   readonly name: string
@@ -90,6 +93,7 @@ export interface GroupSummary {
   readonly blockedBy: 'running' | 'delayed' | 'parked' | 'key' | 'shard' | undefined
   /** The recent throughput. Undefined until the coordinator has sampled the group's lag twice. */
   readonly rates: GroupRates | undefined
+  readonly kafka?: (typeof KAFKA_USES)[number] | undefined
   /** When a worker last used the group, in epoch milliseconds. */
   readonly usedAtMs: number
 }
@@ -197,6 +201,9 @@ interface RecordCounts {
 export interface RecordPage extends RecordCounts {
   readonly records: readonly UnfinishedRecord[]
 }
+
+/** Stands in for the error of records that have none, and only wait for an earlier record with the same key. */
+export const BEHIND_KEY = '(behind its key)'
 
 export interface ErrorCount {
   /** The reason for the failures, with ids and numbers removed so that similar reasons are counted together. */

@@ -31,8 +31,6 @@ export interface HeldBack {
   readonly count: number
 }
 
-export const HELD_BACK_HINT = 'To see its owner, or to abort it: synod transaction list'
-
 /** Describes the open transaction that blocks readers. The text is stable, so a status that contains it does not keep changing. */
 export function heldBackText({ transaction, offset, sinceMs }: HeldBack): string {
   const since = new Date(sinceMs).toISOString().replace(/\.\d+/, '')

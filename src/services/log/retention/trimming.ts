@@ -1,4 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
+import { HELD_BACK_HINT } from '../../../base/topic.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { encodeTrim, type Trim } from '../../../consensus/paxos/trim/trim-body.ts'
 import type { BackgroundTask, TaskSpec } from '../../../base/time/background-task.ts'
@@ -10,7 +11,7 @@ import { onlyDeletes } from '../records/packing.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { TimestampBlock } from '../records/timestamp-index.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
-import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
+import { heldBackText } from '../port/transaction.ts'
 import {
   ageLimit,
   bytesBelowLimit,

@@ -15,6 +15,8 @@ export const SCHEDULE_LIMITS = {
   /** How long the end of a schedule is remembered, for retries and late cancellations. */
   endedMs: 10 * 60_000,
   endedPerTopic: 100_000,
+  /** The most schedules that one page of a search by name or key examines. */
+  searchedPerPage: 20_000,
 }
 
 /**
@@ -129,7 +131,16 @@ export const CHANGES_DUE_MS = 10 ** 15 - 1
 /** How many log records are examined per page, when a listing returns the schedules that changed during the paging. */
 export const CHANGES_PER_PAGE = 2_000
 
-export interface ScheduleQuery {
+/** A schedule must meet all conditions that are set. */
+export interface ScheduleFilter {
+  /** The start of its name. */
+  readonly prefix?: string | undefined
+  /** The start of its record's key. */
+  readonly keyPrefix?: string | undefined
+  readonly recurringOnly?: boolean | undefined
+}
+
+export interface ScheduleQuery extends ScheduleFilter {
   readonly from: ListPosition
   readonly limit: number
   /** If true, the last pages add the schedules that changed during the paging, so one that moved to an earlier page is not missed. */
@@ -137,10 +148,12 @@ export interface ScheduleQuery {
 }
 
 export interface SchedulePage {
-  /** A page has fewer schedules than the limit if they are large. */
+  /** A page has fewer schedules than the limit if they are large, or if a search has reached its bounds. */
   readonly items: readonly Schedule[]
   readonly next?: ListPosition | undefined
   readonly total: number
+  /** What a search by name or key has examined for this page, whether it matched or not. */
+  readonly searched?: { readonly count: number; readonly bytes: number } | undefined
   /** Why schedules that are due have not been appended. */
   readonly problem?: string | undefined
 }

@@ -202,6 +202,41 @@ test('schedules @long', async (suite) => {
       .expect(({ body }) => assert.equal(body.owner, 'anonymous'))
   })
 
+  await suite.test('a search finds names and keys, and each page examines a bounded number', async (t) => {
+    const { api, topic, put, list } = await scene(t, ports)
+    const before = SCHEDULE_LIMITS.searchedPerPage
+    t.after(() => (SCHEDULE_LIMITS.searchedPerPage = before))
+    SCHEDULE_LIMITS.searchedPerPage = 2
+    const schedules = {
+      'trial.1': { key: 'ada' },
+      'trial.2': { keyBase64: 'Yv8=' },
+      'report.1': { cron: '@yearly' },
+      'trial.3': { key: 'bob', cron: '@yearly' },
+      'report.2': { key: 'bob' },
+    }
+    for (const [index, [name, fields]] of Object.entries(schedules).entries())
+      await put(name, { delay: `${index + 1}h`, text: 'x', ...fields }).expect(201)
+    const pages = async (query: string, token?: string): Promise<string[]> => {
+      const { items, nextPageToken } = await list(`?${query}${token ? `&pageToken=${token}` : ''}`)
+      return [
+        pluck(items as { name: string }[], 'name').join(),
+        ...(nextPageToken ? await pages(query, nextPageToken) : []),
+      ]
+    }
+    assert.deepEqual(await pages('prefix=report'), ['', 'report.1', 'report.2'])
+    assert.deepEqual(await pages('prefix=trial&limit=1'), ['trial.1', 'trial.2', 'trial.3', ''])
+    assert.deepEqual(await pages('keyPrefix=b'), ['trial.2', 'trial.3', 'report.2'])
+    assert.deepEqual(await pages('recurring=true'), ['report.1,trial.3'])
+    assert.deepEqual(await pages('recurring=true&prefix=t&keyPrefix=bo'), ['trial.3'])
+    await api.get(`${topic}/schedules?prefix=x`).expect(fields({ scanned: 2, total: 5 }))
+
+    const { nextPageToken } = await list('?recurring=true&complete=true&limit=1')
+    await put('report.1', { delay: '1m', text: 'once' }).expect(200)
+    await put('trial.1', { delay: '1m', cron: '@yearly', text: 'x' }).expect(200)
+    assert.deepEqual(await pages('recurring=true&complete=true', nextPageToken), ['trial.3', 'trial.1'])
+    assert.deepEqual(await pages('recurring=true'), ['trial.1,trial.3'])
+  })
+
   await suite.test('bad times and records get a clear problem', async (t) => {
     const { produce, put, list } = await scene(t, ports, { maxRecordBytes: 10 })
     for (const query of [

@@ -98,7 +98,7 @@ test('the status shows Kafka’s members, and allows for the time between their 
   await cluster.pass(30_000)
   const { members, partitions, lag, verdict } = await describe()
   assert.deepEqual([members[0]!.member, members[0]!.partitions, partitions[0]!.owner], ['a', [0], 'a'])
-  assert.deepEqual([lag, verdict.state], [3, 'up-to-date'])
+  assert.deepEqual([lag, verdict.state], [3, 'working'])
   await cluster.pass(70_000)
   assert.match((await describe()).verdict.message, /have not committed an offset lately/)
   await scene.commit(2)

@@ -56,6 +56,10 @@ const running = (runningMs: number) => ({
 })
 const retries = (count: number) => ({ lag: count, retrying: count, notDue: count, nextDueInMs: 3_000_000 })
 const failing = { partition: 2, offset: 4_336, state: 'delayed', attempts: 7, reason: 'no' } as const
+const kafka = (change?: Partial<Facts['kafka']>) => ({
+  kafka: { hasUnseenWorkers: true, use: 'offsets' as const, isNew: false, uncommittedMs: 125_000, ...change },
+})
+const UNCOMMITTED = { lag: 306, lagMs: 0, backlogMs: 0 }
 const DEAD = config({ deadLetterTopic: 'dead' })
 const PROGRESS = {
   name: progressName({ topic: 'eu.orders', name: 'g' }),
@@ -115,12 +119,16 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...PROGRESS, ...IDLE }, 'up-to-date', /^No new dead letter is in dead\. [^.]*redrive\.$/],
   [{ ...PROGRESS, mode: 'queue' }, 'no-workers', /No worker/],
   [rates(0, 0), 'stalled', /not finished a record/],
+  [{ ...rates(0, 0), ...kafka() }, 'stalled', /not committed/],
+  [{ ...rates(0, 0), ...kafka({ isNew: true }) }, 'behind', /./],
+  [{ ...UNCOMMITTED, ...kafka({ uncommittedMs: 4_000 }) }, 'up-to-date', /^306 recent records are not/],
+  [{ ...UNCOMMITTED, ...kafka({ uncommittedMs: 22_000 }) }, 'working', /^306 .*, the oldest for 22 s\./],
   [
-    { ...rates(0, 0), kafka: { hasUnseenWorkers: true, isHeld: false, isNew: false } },
-    'stalled',
-    /not committed/,
+    { paused: true, isReceiverGone: true, name: '_synod.webhook.shop' },
+    'blocked',
+    /^Its receiver .* 410 Gone/,
   ],
-  [{ ...rates(0, 0), kafka: { hasUnseenWorkers: true, isHeld: false, isNew: true } }, 'behind', /./],
+  [{ paused: true, isReceiverGone: true }, 'paused', /until it is resumed/],
   // A worker has just begun, and the rates do not show it yet.
   [{ ...rates(0, 0), ...running(1_000) }, 'behind', /not known yet/],
   [{ ...rates(0, 0), lately: { done: 1, failed: 0 } }, 'behind', /not known yet/],

@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { timeText } from '../../../../base/time/timestamp.ts'
 import {
   GROUP_STATE_NAMES,
+  KAFKA_USES,
   LAG_HISTORY,
   type GroupState,
   type GroupStatus,
@@ -95,6 +96,13 @@ export const progressShape = {
     })
     .optional(),
   usedAt: time('When the group was last used.'),
+  kafka: z
+    .enum(KAFKA_USES)
+    .optional()
+    .describe(
+      'Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. ' +
+        '`consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.',
+    ),
 }
 
 const groupSummarySchema = z
@@ -324,5 +332,6 @@ function progressJson(group: Omit<GroupSummary, 'members'>) {
     blockedBy,
     rates,
     usedAt: timeText(usedAtMs),
+    kafka: group.kafka,
   }
 }

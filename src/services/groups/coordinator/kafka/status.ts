@@ -1,5 +1,5 @@
 // What the status of a consumer group says about the Kafka consumers that use it.
-import type { GroupMemberStatus } from '../../port/status.ts'
+import type { GroupMemberStatus, GroupSummary } from '../../port/status.ts'
 import { includesKafkaConsumer } from '../../machine/membership.ts'
 import { isCreatedByKafka, sortedById, type ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
@@ -15,8 +15,8 @@ export interface KafkaUse {
   readonly hasUnseenWorkers: boolean
   /** The group is so new that its consumers may not have committed a second time yet. Its first commit shows no progress. */
   readonly isNew: boolean
-  /** Members of the classic protocol hold the partitions. */
-  readonly isHeld: boolean
+  /** Undefined if Synod’s own members have taken over the group. */
+  readonly use: GroupSummary['kafka']
 }
 
 /** Undefined unless Kafka's consumers have created the group, or are its members. */
@@ -26,7 +26,14 @@ export function kafkaUseOf({ machine, host }: ShardLeadership, group: ConsumerGr
   const hasUnseenWorkers =
     !machine.kafka.groups.has(group.name) && host.wallMs() - group.usedAtMs < COMMIT_DELAY_MS
   const isNew = host.wallMs() - (group.kafkaSinceMs ?? 0) < COMMIT_DELAY_MS
-  return { commitDelayMs: COMMIT_DELAY_MS, hasUnseenWorkers, isNew, isHeld }
+  const use = isHeld
+    ? 'classic'
+    : includesKafkaConsumer(group)
+      ? 'consumer'
+      : group.members.size === 0
+        ? 'offsets'
+        : undefined
+  return { commitDelayMs: COMMIT_DELAY_MS, hasUnseenWorkers, isNew, use }
 }
 
 /** The members of the classic protocol that subscribe to the group's topic, oldest first. */

@@ -2,13 +2,14 @@
 import { ignoreExpected } from '../../../../base/errors.ts'
 import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { RecordQuery, RecordSelection } from '../../port/groups.ts'
-import type {
-  ErrorCount,
-  ErrorSummary,
-  RecordId,
-  RecordPage,
-  RecordPosition,
-  UnfinishedRecord,
+import {
+  BEHIND_KEY,
+  type ErrorCount,
+  type ErrorSummary,
+  type RecordId,
+  type RecordPage,
+  type RecordPosition,
+  type UnfinishedRecord,
 } from '../../port/status.ts'
 import type { ActCommand } from '../../machine/commands.ts'
 import type { OpenRecord } from '../../machine/open-records.ts'
@@ -91,14 +92,16 @@ export async function summarizeErrors(
   await derivePatterns(leadership, group)
   const counts = new Map<string, { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] }>()
   let total = 0
-  visitRecords(group, [state], momentOf(leadership, group), ({ reason }, stored) => {
-    const error = patternOf(reason, stored)
+  visitRecords(group, [state], momentOf(leadership, group), (record, stored) => {
+    const [{ reason }, error] = [record, errorOf(record, stored)]
     const known = counts.get(error) ?? { error, count: 0, reason, varies: false }
     if (known.count++ === 0) counts.set(error, known)
     known.varies ||= reason !== known.reason
     total++
   })
   const errors = [...counts.values()].sort((a, b) => b.count - a.count).slice(0, ERRORS_MAX)
+  // Records behind their key have not failed, so they come last however many they are.
+  errors.sort((a, b) => Number(a.error === BEHIND_KEY) - Number(b.error === BEHIND_KEY))
   return { errors, total, open: group.open }
 }
 
@@ -155,8 +158,15 @@ async function derivePatterns({ clock }: ShardLeadership, group: ConsumerGroup):
   }
 }
 
-function patternOf(reason: string | undefined, stored: OpenRecord | undefined): string {
-  if (reason === undefined) return NO_REASON
+function errorOf(
+  { reason, state, attempts, dueAtMs }: UnfinishedRecord,
+  stored: OpenRecord | undefined,
+): string {
+  if (reason !== undefined) return patternOf(reason, stored)
+  return state === 'delayed' && attempts === 0 && dueAtMs === undefined ? BEHIND_KEY : NO_REASON
+}
+
+function patternOf(reason: string, stored: OpenRecord | undefined): string {
   let pattern = stored && patterns.get(stored)
   if (pattern !== undefined) return pattern
   pattern = errorPattern(reason)
@@ -172,7 +182,7 @@ function visitSelected(
 ): void {
   const wanted = error === undefined ? undefined : [error, errorPattern(error)]
   visitRecords(group, [state], momentOf(leadership, group), (record, stored) => {
-    if (wanted?.includes(patternOf(record.reason, stored)) ?? true) visit(record)
+    if (wanted?.includes(errorOf(record, stored)) ?? true) visit(record)
   })
 }
 

@@ -24,6 +24,8 @@ const GLANCE_BYTES = 256 * 1024
 /** An ordered partition counts as stuck after this many failures of one record, or if its retry is over `STUCK_DELAY_MS` away. */
 const STUCK_FAILURES = 3
 const STUCK_DELAY_MS = 60_000
+/** How the reason begins with which a webhook fails a record before it pauses its own group. */
+const GONE_REASON = 'Status 410'
 
 /** Caches when each partition's oldest unfinished record was appended, so that metrics scrapes do not reread it for idle groups. */
 const oldestRecords: AppendTimes = new WeakMap()
@@ -92,6 +94,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
   const { work, overdueMs } = surveyWork(leadership, group)
   const unreadMs = await unreadAgeMs(coordinator, group, topic, views, partitions)
   const idleFetches = fetches.waitingIn(group)
+  const kafka = kafkaUseOf(leadership, group)
   const measured = {
     name,
     topic: topic.name,
@@ -110,14 +113,14 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     blockedBy: leadership.machine.blockedBy(group),
     rates: lagSamples.rates(group),
     usedAtMs,
+    kafka: kafka?.use,
   }
-  const kafka = kafkaUseOf(leadership, group)
   const sinceDue = (ageMs: number) => Math.max(0, ageMs - (kafka?.commitDelayMs ?? 0))
   const heldBack = heldPartitions(leadership, topic)
   const verdict = verdictOf({
     ...measured,
     ...work,
-    kafka,
+    kafka: kafka && { ...kafka, uncommittedMs: lagMs },
     lagMs: sinceDue(lagMs),
     undecidedPartitions: group.partitions.filter(
       (each) => isUndecided(each) && (views[each.index]?.highWatermark ?? 0) > each.next,
@@ -185,6 +188,7 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   for (const partition of group.partitions) counts.heldByKey += heldByKey(partition)
   const stuck = { running: [] as UnfinishedRecord[], delayed: [] as UnfinishedRecord[] }
   let longestRunning: GroupSummary['longestRunning']
+  let isReceiverGone = false
   let [overdueMs, nextDueInMs] = [undefined, undefined] as (number | undefined)[]
   const countLeased = (record: UnfinishedRecord) => {
     const { partition, offset, holder, attempts, leasedAtMs } = record
@@ -199,6 +203,7 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
     const { attempts, dueAtMs } = record
     counts.delayed++
     if (attempts > 0) counts.retrying++
+    isReceiverGone ||= record.reason?.startsWith(GONE_REASON) === true
     if (dueAtMs === undefined) return
     const inMs = dueAtMs - Math.round(moment.wallMs)
     if (inMs <= 0) overdueMs = Math.max(overdueMs ?? 0, -inMs)
@@ -210,7 +215,13 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   visitRecords(group, ['running', 'delayed'], moment, (record) =>
     record.state === 'running' ? countLeased(record) : countWaiting(record),
   )
-  const work = { ...counts, stuck: [...stuck.running, ...stuck.delayed], longestRunning, nextDueInMs }
+  const work = {
+    ...counts,
+    stuck: [...stuck.running, ...stuck.delayed],
+    longestRunning,
+    nextDueInMs,
+    isReceiverGone,
+  }
   return { work, overdueMs }
 }
 

@@ -1,9 +1,9 @@
 // Derives a group's health state and the message that explains it (its verdict). The API, CLI and console only display the result.
 import { sh } from '../../../../base/codec/shell-word.ts'
+import { HELD_BACK_HINT } from '../../../../base/topic.ts'
 import { plural } from '../../../../base/display/words.ts'
 import { roughDurationText } from '../../../../base/time/duration.ts'
 import {
-  HELD_BACK_HINT,
   heldBackText,
   transactionName,
   type HeldBack,
@@ -20,6 +20,7 @@ import {
   type UnfinishedRecord,
 } from '../../port/status.ts'
 import type { DeadLetterBlocker } from '../dead-letters.ts'
+import type { KafkaUse } from '../kafka/status.ts'
 
 /** Records that have waited for less than this count as just arrived, and do not make the group count as behind. */
 const FRESH_MS = 5_000
@@ -31,11 +32,13 @@ const FAILURES_MIN = 10
 /** Rates that differ by less than this share count as equal, so that noise does not flip the state. */
 const RATE_NOISE = 0.05
 
-export interface Facts extends Omit<GroupSummary, 'verdict'> {
+export interface Facts extends Omit<GroupSummary, 'verdict' | 'kafka'> {
   readonly config: GroupConfig
   readonly hasSelection?: boolean
   /** Set if Kafka's consumers use the group. They commit only periodically, so that delay is subtracted from the ages of records. */
-  readonly kafka?: Readonly<Record<'hasUnseenWorkers' | 'isNew' | 'isHeld', boolean>> | undefined
+  readonly kafka?: (Omit<KafkaUse, 'commitDelayMs'> & { readonly uncommittedMs: number }) | undefined
+  /** A record awaits its retry after a response of 410 Gone. Only meaningful for a webhook. */
+  readonly isReceiverGone?: boolean
   /** Partitions with records, in which Kafka's consumers have never committed. */
   readonly undecidedPartitions?: number
   /** The partitions whose last records an open transaction hides, oldest first. `lag` does not count those records. */
@@ -81,6 +84,8 @@ const BLOCKS = {
   shard: 'The groups in its shard have too many unfinished or parked records, so it starts no new ones.',
 }
 
+const KAFKA_COMMITS = 'Kafka’s consumers commit only from time to time.'
+
 /** The rules for a group's health state, by priority. The first one that applies determines the state and its message. */
 const RULES: readonly Rule[] = [
   [
@@ -90,10 +95,16 @@ const RULES: readonly Rule[] = [
       `No replica responds for ${plural(unknownPartitions, 'partition')} of ${topic}. Start the missing brokers.`,
   ],
   [
+    'blocked',
+    ({ paused, name, isReceiverGone = false }) => paused && isReceiverGone && isWebhookGroup(name),
+    (facts) =>
+      `Its receiver responded with 410 Gone, which pauses a webhook. Fix or change the receiver and resume it, or delete it. ${behind(facts)}`,
+  ],
+  [
     'paused',
     ({ paused }) => paused,
     (facts) =>
-      `${behind(facts)} ${facts.kafka?.isHeld ? 'Kafka’s classic consumers ignore a pause, so stop them instead.' : 'It delivers no records until it is resumed.'}`,
+      `${behind(facts)} ${facts.kafka?.use === 'classic' ? 'Kafka’s classic consumers ignore a pause, so stop them instead.' : 'It delivers no records until it is resumed.'}`,
   ],
   [
     'blocked',
@@ -187,6 +198,12 @@ const RULES: readonly Rule[] = [
     isBehind,
     (facts) =>
       `${behind(facts)} ${facts.rates?.done ? 'It finishes records as fast as they arrive, so the lag stays the same.' : 'Its pace is not known yet.'}`,
+  ],
+  [
+    'working',
+    ({ lag, notDue, kafka }) => lag > 0 && notDue === 0 && (kafka?.uncommittedMs ?? 0) >= FRESH_MS,
+    ({ lag, kafka }) =>
+      `${plural(lag, 'record is', 'records are')} not committed yet, ${lag > 1 ? 'the oldest ' : ''}for ${roughDurationText(kafka!.uncommittedMs)}. ${KAFKA_COMMITS}`,
   ],
   ['working', ({ lag, lagMs, notDue }) => lag > 0 && (lagMs >= FRESH_MS || notDue > 0), workText],
   ['up-to-date', () => true, upToDateText],
@@ -355,7 +372,7 @@ function upToDateText(facts: Facts): string {
   if (progressCommand(facts) !== undefined)
     return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
   if (facts.kafka !== undefined && lag > 0)
-    return `${plural(lag, 'recent record is', 'recent records are')} not committed yet. Kafka’s consumers commit only from time to time.`
+    return `${plural(lag, 'recent record is', 'recent records are')} not committed yet. ${KAFKA_COMMITS}`
   // Do not quote the rate for a group with a selection, because it includes the records that the selection skips.
   if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
