@@ -79,7 +79,7 @@ export function Access({ params: [tab = ''] }: ScreenProps) {
               <NoRight what="the audit log" grant={`admin or read:${AUDIT_TOPIC}`} />
             )
           ) : !isAdmin ? (
-            <NoRight what={tab || 'keys'} grant="admin" />
+            <NoRight what={tab || 'API keys'} grant="admin" />
           ) : tab === 'issuers' ? (
             <Issuers />
           ) : (

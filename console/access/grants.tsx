@@ -7,6 +7,7 @@ import {
   grantWords,
   isKeyPattern,
   isPattern,
+  matchesNoTopic,
   PURPOSES,
   takesKeys,
   takesTopics,
@@ -16,18 +17,39 @@ import {
 
 export const NEW_PERMISSION: Permission = { purpose: 'produce', topics: '', groups: '' }
 
-/** Grants in words. */
-export function Grants({ grants }: { grants: readonly string[] }) {
+/** The names of the first 1,000 topics, and the same as `all` if there are no others. */
+export function useTopicNames(everyMs?: number) {
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/topics', { params: { query: { limit: 1_000 } }, signal }))
+  const { data } = useQuery('topics', load, everyMs)
+  const names = data?.items.map(({ name }) => name)
+  return { names, all: data?.nextPageToken === undefined ? names : undefined }
+}
+
+/** Grants in words. Given the names of all `topics`, it marks those that match none. */
+export function Grants({
+  grants,
+  topics,
+}: {
+  grants: readonly string[]
+  topics?: readonly string[] | undefined
+}) {
   if (grants.length === 0) return <span class="faint">nothing</span>
   return (
     <span class="grants" title={grants.join(' ')}>
-      {grantWords(grants).map(({ verb, patterns }) => (
+      {grantWords(grants).map(({ right, verb, patterns }) => (
         <span>
           {verb}
           {patterns.map((pattern) => (
             <>
               {' '}
-              <code>{pattern}</code>
+              {topics && matchesNoTopic(`${right}:${pattern}`, topics) ? (
+                <span class="unmatched">
+                  <code>{pattern}</code> <span class="small attention">no such topic</span>
+                </span>
+              ) : (
+                <code>{pattern}</code>
+              )}
             </>
           ))}{' '}
         </span>
@@ -42,10 +64,7 @@ interface GrantsEditorProps {
 }
 
 export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
-  const topics = useQuery('topics', (signal) =>
-    body(api.GET('/v1/topics', { params: { query: { limit: 1_000 } }, signal })),
-  ).data
-  const names = topics?.items.map(({ name }) => name)
+  const { names, all } = useTopicNames()
   return (
     <fieldset class="permissions">
       <legend>It may</legend>
@@ -93,9 +112,7 @@ export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
                 <Icon name="close" size={14} />
               </Button>
             )}
-            <p class={purpose === 'admin' ? 'small attention' : 'small faint'}>
-              {effectOf(permission, topics?.nextPageToken === undefined ? names : undefined)}
-            </p>
+            <p class={purpose === 'admin' ? 'small attention' : 'small faint'}>{effectOf(permission, all)}</p>
           </div>
         )
       })}

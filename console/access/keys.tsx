@@ -10,7 +10,7 @@ import { Pager } from '../ui/pager.tsx'
 import { view } from '../ui/router.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { dateTimeText } from '../ui/time.ts'
-import { Grants } from './grants.tsx'
+import { Grants, useTopicNames } from './grants.tsx'
 import { agoText, ChangeKey, isOwn, RevokeKey, useKey } from './key-changes.tsx'
 import { SearchField } from './search-field.tsx'
 import { msLeft, SOON_MS } from './sentences.ts'
@@ -45,6 +45,7 @@ export function Keys({ query }: { query: Query<readonly Key[]> }) {
   const [wanted, setWanted] = useState({ search, page: 0 })
   const [open, setOpen] = useState<{ Change: Change; subject: Key }>()
   const [outcome, setOutcome] = useState<string>()
+  const topics = useTopicNames(REFRESH_MS).all
   const onClose = (): void => {
     setOpen(undefined)
     query.reload()
@@ -83,6 +84,7 @@ export function Keys({ query }: { query: Query<readonly Key[]> }) {
                     <Row
                       key={subject.id}
                       subject={subject}
+                      topics={topics}
                       onOpen={(Change) => setOpen({ Change, subject })}
                     />
                   ))}
@@ -104,7 +106,15 @@ export function Keys({ query }: { query: Query<readonly Key[]> }) {
   )
 }
 
-function Row({ subject, onOpen }: { subject: Key; onOpen: (change: Change) => void }) {
+function Row({
+  subject,
+  topics,
+  onOpen,
+}: {
+  subject: Key
+  topics: readonly string[] | undefined
+  onOpen: (change: Change) => void
+}) {
   const { id, name, grants, expiresAt } = subject
   const details = useKey(id, REFRESH_MS).data
   const left = msLeft(subject, clusterNowMs())
@@ -116,7 +126,7 @@ function Row({ subject, onOpen }: { subject: Key; onOpen: (change: Change) => vo
         <p class="small faint">{isKey ? <code>{id}</code> : 'without credentials'}</p>
       </th>
       <td class="may">
-        <Grants grants={grants} />
+        <Grants grants={grants} topics={topics} />
       </td>
       <td class="muted" data-label="Last used">
         {details?.lastUsedAt ? agoText(details.lastUsedAt) : details && isKey ? 'not seen' : UNKNOWN}

@@ -106,6 +106,13 @@ function coverageOf(topics: string, existing: readonly string[] | undefined): st
   return `Covers ${covered.length > 3 ? plural(covered.length, 'topic') : listText(covered)}, and later ones.`
 }
 
+/** Whether a grant names a topic or prefix that none of `existing` has. Internal topics are not listed, so they never count. */
+export function matchesNoTopic(grant: Grant, existing: readonly string[]): boolean {
+  const { right, name = '*' } = partsOfGrant(grant)
+  if (right === 'join' || right === 'transact' || name === '*' || name.startsWith('_synod.')) return false
+  return !existing.some((topic) => may([`read:${name}`], 'read', topic))
+}
+
 const GRANT_WORDS: Readonly<Record<string, string>> = {
   produce: 'produce to',
   read: 'read',
@@ -118,9 +125,11 @@ const GRANT_WORDS: Readonly<Record<string, string>> = {
 }
 
 /** Each right in words, with its patterns. */
-export function grantWords(grants: readonly Grant[]): { verb: string; patterns: string[] }[] {
+export function grantWords(grants: readonly Grant[]): { right: string; verb: string; patterns: string[] }[] {
   return Object.entries(GRANT_WORDS).flatMap(([right, verb]) => {
     const own = grants.filter((grant) => grant.split(':')[0] === right)
-    return own.length === 0 ? [] : { verb, patterns: own.flatMap((grant) => grant.split(':').slice(1)) }
+    return own.length === 0
+      ? []
+      : { right, verb, patterns: own.flatMap((grant) => grant.split(':').slice(1)) }
   })
 }

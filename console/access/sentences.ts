@@ -69,7 +69,7 @@ export function firstCommand(
 
 /** "Create topic" for `createTopic`, and "Unsafe recover" for `unsafe-recover`. */
 export function actionText({ event }: AuditEvent): string {
-  return upperFirst(event.replaceAll(/-|:|(?=[A-Z])/g, ' ').toLowerCase())
+  return upperFirst(event.replaceAll(/-|:|(?=[A-Z])/g, ' ').toLowerCase()).replace(/\bapi\b/i, 'API')
 }
 
 /** The target of an audit event for display: a shortened API path such as `orders/groups/mailer`, or the name of a key or cluster. */

@@ -1,5 +1,6 @@
 import type { ComponentProps } from 'preact'
 import { useState } from 'preact/hooks'
+import { webhookNameOf } from '../../src/services/groups/port/name.ts'
 import type { GroupConfig } from '../../src/services/groups/port/settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
@@ -9,7 +10,6 @@ import { ROOT } from '../ui/links.ts'
 import { go } from '../ui/router.ts'
 import { SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
-import { webhookNameOf } from './receiver.tsx'
 import { Seek } from './seek.tsx'
 import { hasWorkers } from './state.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
@@ -43,7 +43,7 @@ export function ChangeDialog({
 }
 
 function Pause(props: DialogProps) {
-  const { name, paused } = props.group
+  const { name, paused, kafka } = props.group
   const verb = paused ? 'Resume' : 'Pause'
   const webhook = webhookNameOf(name)
   return (
@@ -53,6 +53,9 @@ function Pause(props: DialogProps) {
           ? `${webhook ? 'The receiver gets' : 'The workers get'} records again, from where the group stopped.`
           : `${webhook ? 'The receiver gets' : 'The workers get'} no further records, but can finish those that are running. Retention does not wait for a paused group.`}
       </p>
+      {!paused && kafka === 'offsets' && (
+        <p class="note attention">Kafka’s classic consumers ignore a pause, so stop them instead.</p>
+      )}
     </Patch>
   )
 }

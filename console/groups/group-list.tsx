@@ -1,4 +1,5 @@
 import { useRef } from 'preact/hooks'
+import { isWebhookGroup, webhookGroup, webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
@@ -11,8 +12,7 @@ import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
-import { webhookNameOf } from './receiver.tsx'
-import { groupsText } from './state.ts'
+import { groupsText, withKafkaTogether } from './state.ts'
 
 const REFRESH_MS = 3_000
 
@@ -74,11 +74,16 @@ function useGroupPages(topic: string | undefined, prefix: string) {
     `${topic}/${prefix}`,
     async (page, signal) => {
       const query = { prefix, sort: 'state', limit: PAGE_SIZE, ...page } as const
-      const call = api.GET('/v1/groups', {
-        params: { query: { ...query, ...(topic !== undefined && { topic }) } },
-        signal,
-      })
-      return { ...(await body(call)), prefix }
+      const list = await body(
+        api.GET('/v1/groups', { params: { query: { ...query, ...(topic && { topic }) } }, signal }),
+      )
+      if (prefix === '' || webhookGroup('').startsWith(prefix) || page.pageToken) return { ...list, prefix }
+      // Webhooks are listed without the prefix of their groups, so a search must find them without it too.
+      const params = { query: { ...query, prefix: webhookGroup(prefix).slice(0, 249) } }
+      const webhooks = await body(api.GET('/v1/groups', { params, signal }))
+      const sum = (name: 'groups' | 'problems' | 'warnings') => list.totals![name] + webhooks.totals![name]
+      const totals = { groups: sum('groups'), problems: sum('problems'), warnings: sum('warnings') }
+      return { ...list, items: [...list.items, ...webhooks.items], totals, prefix }
     },
     REFRESH_MS,
   )
@@ -101,7 +106,7 @@ function Groups({ pages, topic }: { pages: ReturnType<typeof useGroupPages>; top
           ) : (
             !incomplete && <Empty title={`No group starts with “${prefix}”`} />
           )}
-          <Pager {...pages.pager} total={totals?.groups ?? 0} />
+          <Pager {...pages.pager} {...(prefix === '' && { total: totals?.groups ?? 0 })} />
         </>
       )}
     </Loaded>
@@ -126,62 +131,69 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
         </tr>
       </thead>
       <tbody>
-        {groups.map((group) => {
-          const {
-            name,
-            topic,
-            mode,
-            lag,
-            lagMs,
-            rates,
-            memberCount,
-            delayed,
-            parked,
-            unknownPartitions,
-            verdict,
-          } = group
-          return (
-            <tr key={`${topic}/${name}`}>
-              <th scope="row">
-                <a class="row-link" href={groupLink(topic, name)}>
-                  <GroupName name={name} />
-                </a>
-                {showsTopic && <p class="small faint phone-only">{topic}</p>}
-              </th>
-              {showsTopic && (
-                <td class="wide-only">
-                  <a href={topicLink(topic)}>{topic}</a>
-                </td>
-              )}
-              <td class="clipped wide-only muted">{webhookNameOf(name) === undefined ? mode : 'webhook'}</td>
-              <td>
-                <StateName verdict={verdict} />
-              </td>
-              <td class={lag ? 'number' : 'number faint'}>{unknownPartitions ? UNKNOWN : countText(lag)}</td>
-              <td class="number wide-only muted">{lagMs > 0 && durationText(lagMs)}</td>
-              <td class={`number wide-only ${rates?.done ? '' : 'faint'}`}>{decimalText(rates?.done)}</td>
-              <td class={`number wide-only ${memberCount ? '' : 'faint'}`}>
-                {mode === 'ordered' && countText(memberCount)}
-              </td>
-              <td class={`number wide-only ${delayed ? '' : 'faint'}`}>{countText(delayed)}</td>
-              <td class={`number wide-only ${parked ? 'attention' : 'faint'}`}>{countText(parked)}</td>
-            </tr>
-          )
-        })}
+        {withKafkaTogether(groups).flatMap((rows) =>
+          rows.map((group) => (
+            <GroupRow
+              key={`${group.topic}/${group.name}`}
+              {...{ group, showsTopic }}
+              isFirst={group === rows[0]}
+              isLast={group === rows.at(-1)}
+            />
+          )),
+        )}
       </tbody>
     </table>
   )
 }
 
-/** Shows a group's name. The prefix of a webhook's group is toned down but kept, because searches and commands need it. */
-function GroupName({ name }: { name: string }) {
-  const own = webhookNameOf(name) || name
-  if (own === name) return <>{name}</>
+/** `isFirst` and `isLast` place the row among those of one Kafka group. For any other group, both are true. */
+function GroupRow({
+  group,
+  showsTopic,
+  isFirst,
+  isLast,
+}: { group: Summary } & Record<'showsTopic' | 'isFirst' | 'isLast', boolean>) {
+  const { name, topic, mode, lag, lagMs, rates, memberCount, delayed, parked, unknownPartitions, verdict } =
+    group
   return (
-    <>
-      <span class="name-prefix">{name.slice(0, -own.length)}</span>
-      {own}
-    </>
+    <tr class={isLast ? '' : 'continued'}>
+      <th scope="row">
+        <a class="row-link" href={groupLink(topic, name)}>
+          {isFirst ? (
+            (webhookNameOf(name) ?? name)
+          ) : (
+            <span class="visually-hidden">
+              {name} of {topic}
+            </span>
+          )}
+        </a>
+        {showsTopic && (
+          <p class="small faint phone-only">
+            {isWebhookGroup(name) && 'webhook of '}
+            {topic}
+          </p>
+        )}
+      </th>
+      {showsTopic && (
+        <td class="wide-only">
+          <a href={topicLink(topic)}>{topic}</a>
+        </td>
+      )}
+      <td class="clipped wide-only muted">
+        {isFirst && (group.kafka ? 'Kafka' : isWebhookGroup(name) ? 'webhook' : mode)}
+      </td>
+      <td>
+        <StateName verdict={verdict} />
+      </td>
+      <td class={lag ? 'number' : 'number faint'}>{unknownPartitions ? UNKNOWN : countText(lag)}</td>
+      <td class="number wide-only muted">{lagMs > 0 && durationText(lagMs)}</td>
+      <td class={`number wide-only ${rates?.done ? '' : 'faint'}`}>{decimalText(rates?.done)}</td>
+      <td class={`number wide-only ${memberCount ? '' : 'faint'}`}>
+        {mode === 'ordered' && countText(memberCount)}
+      </td>
+      <td class={`number wide-only ${delayed ? '' : 'faint'}`}>{countText(delayed)}</td>
+      <td class={`number wide-only ${parked ? 'attention' : 'faint'}`}>{countText(parked)}</td>
+    </tr>
   )
 }
 

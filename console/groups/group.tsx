@@ -1,6 +1,8 @@
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { sh } from '../../src/base/codec/shell-word.ts'
+import { HELD_BACK_HINT } from '../../src/base/topic.ts'
 import { plural } from '../../src/base/display/words.ts'
+import { webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { LAG_HISTORY, progressCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
@@ -10,18 +12,19 @@ import { clusterNowMs } from '../ui/clock.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { countText, decimalText, durationText } from '../ui/format.ts'
 import { PageHead, Section } from '../ui/layout.tsx'
-import { docsLink, ROOT, topicLink } from '../ui/links.ts'
+import { docsLink, ROOT, topicLink, transactionsLink } from '../ui/links.ts'
 import { windowFor } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
 import { ChangeDialog, type Change, type ChangeProps } from './changes.tsx'
 import { Jobs } from './jobs.tsx'
+import { KafkaUse } from './kafka-use.tsx'
 import { Members, Partitions } from './partitions.tsx'
-import { Receiver, useWebhook, webhookNameOf } from './receiver.tsx'
+import { Receiver, useWebhook } from './receiver.tsx'
 import { Selection } from './selection.tsx'
 import { Settings } from './settings.tsx'
-import { hasWorkers, memberEvents } from './state.ts'
+import { hasWorkers, memberEvents, steadyLagText } from './state.ts'
 import { addressOf, useGroup, type LoadedGroup } from './use-group.ts'
 
 /** The status shown while the group cannot be loaded. Keeping the last one, such as "Up to date", would mislead. */
@@ -60,16 +63,23 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
           group && (
             <>
               <Lead verdict={query.problem ? OUT_OF_DATE : group.verdict} />
+              {group.verdict.state === 'held-back' && [
+                ' ',
+                <a href={transactionsLink(topic)}>Show open transactions</a>,
+              ]}
               {group.selection && <Selection {...group.selection} />}
+              {group.kafka && <KafkaUse group={group} />}
             </>
           )
         }
       >
         {group && (
           <div class="row">
-            <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'pause' })}>
-              {group.paused ? 'Resume' : 'Pause'}
-            </Button>
+            {(group.paused || group.kafka !== 'classic') && (
+              <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'pause' })}>
+                {group.paused ? 'Resume' : 'Pause'}
+              </Button>
+            )}
             <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'seek' })}>
               Seek
             </Button>
@@ -92,12 +102,19 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
 }
 
 function Progress({ group, onChange, onChanged }: ChangeProps & { onChanged: () => void }) {
+  const failedCount = group.delayed + group.parked
+  // The order is chosen once, so that no button moves away under the pointer.
+  const [areJobsFirst] = useState(failedCount > 0)
+  const chart = <LagChart group={group} />
+  // Kafka's consumers and a redrive only report positions, so their tabs would stay empty.
+  const hasJobs = group.kafka
+    ? failedCount + group.fetches > 0
+    : progressCommand(group) === undefined || failedCount + group.running > 0
   return (
     <>
-      <LagChart group={group} />
-      {(progressCommand(group) === undefined || group.running + group.delayed + group.parked > 0) && (
-        <Jobs group={group} onChanged={onChanged} />
-      )}
+      {!areJobsFirst && chart}
+      {hasJobs && <Jobs group={group} onChanged={onChanged} />}
+      {areJobsFirst && chart}
       <div class="columns">
         <Partitions group={group} onChange={onChange} />
         <Section title={group.members.length > 0 ? 'Members' : 'Workers'}>
@@ -119,7 +136,7 @@ function Lead({ verdict }: Pick<LoadedGroup, 'verdict'>) {
       <b role="status">
         <StateName verdict={verdict} end="." />
       </b>{' '}
-      {verdict.message}
+      {verdict.message.replace(` ${HELD_BACK_HINT}`, '')}
     </>
   )
 }
@@ -129,6 +146,8 @@ function LagChart({ group }: { group: LoadedGroup }) {
   const load = (signal: AbortSignal) =>
     body(api.GET('/v1/topics/{topic}/groups/{group}/lag', { params: { path }, signal }))
   const query = useQuery(url + group.id, load, LAG_HISTORY.intervalMs)
+  // A flat line says no more than a sentence. Once drawn, the chart stays, so that the page does not jump.
+  const hasVaried = useRef(false)
   return (
     <Section
       title="Lag"
@@ -146,12 +165,9 @@ function LagChart({ group }: { group: LoadedGroup }) {
           // The samples pause while a group is idle, so the line continues to the present lag.
           const timesMs = [...samples.map(({ at }) => Date.parse(at)), toMs]
           const lags = [...samples.map(({ lag }) => lag), group.lag]
-          if (samples.length === 0)
-            return (
-              <p class="muted no-samples">
-                There are no samples yet. They are taken while workers ask for records.
-              </p>
-            )
+          hasVaried.current ||= lags.some((lag) => lag !== group.lag)
+          if (!hasVaried.current)
+            return <p class="muted">{steadyLagText(group.lag, samples[0] && toMs - timesMs[0]!)}</p>
           return (
             <TimeChart
               label={`The lag is ${plural(group.lag, 'record')}. Its peak in the last 15 minutes was ${countText(Math.max(...lags))}.`}
@@ -177,6 +193,12 @@ function Workers({ group }: { group: LoadedGroup }) {
       <p class="muted">
         The brokers send the requests of <a href={docsLink('webhooks')}>a webhook</a> themselves, so start no
         worker. In commands, its group is <code>{name}</code>.
+      </p>
+    )
+  if (group.kafka && fetches === 0)
+    return (
+      <p class="muted">
+        No consumer is a member now. One that picks its own partitions, as Flink does, only commits offsets.
       </p>
     )
   const redrive = progressCommand(group)

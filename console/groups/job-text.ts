@@ -1,4 +1,5 @@
 import { itemSources, memberSources } from '../../src/base/codec/json-syntax.ts'
+import { plural } from '../../src/base/display/words.ts'
 import type { GroupState, RecordState } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
@@ -39,6 +40,16 @@ export function firstTab(
   if (shown !== undefined && group[shown] > 0 && (shown !== 'running' || level === 'ok')) return shown
   const order = EXPLAINING_TABS[state] ?? [group.parked >= group.delayed ? 'parked' : 'delayed']
   return order.find((each) => group[each] > 0) ?? shown ?? 'running'
+}
+
+/** Accounts for the part of the lag that is in no tab. Empty if there is none. */
+export function unstartedText({
+  lag,
+  running,
+  delayed,
+}: Pick<Schemas['GroupStatus'], 'lag' | 'running' | 'delayed'>): string {
+  const count = lag - running - delayed
+  return count > 0 ? `${plural(count, 'record is', 'records are')} in line for a worker.` : ''
 }
 
 /** Parses a list of unfinished records. JSON values are cut from the response text, because parsing would round long numeric ids. */

@@ -1,7 +1,7 @@
 // The records of a group that run, wait, are scheduled or are parked: their tabs, and their errors.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { plural } from '../../src/base/display/words.ts'
-import { RECORD_STATES, type RecordState } from '../../src/services/groups/port/status.ts'
+import { BEHIND_KEY, RECORD_STATES, type RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
@@ -15,7 +15,7 @@ import { setView, view } from '../ui/router.ts'
 import { DeadLetters } from './dead-letters.tsx'
 import { ActionButtons, ActionDialog, type Choice } from './job-actions.tsx'
 import { JobTable, type JobProps } from './job-table.tsx'
-import { firstTab, TABS } from './job-text.ts'
+import { firstTab, TABS, unstartedText } from './job-text.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 3_000
@@ -52,7 +52,9 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
       {isScheduled ? (
         <Schedules topic={group.topic} />
       ) : group[state] === 0 ? (
-        <p class="muted">{TABS[state].empty}</p>
+        <p class="muted">
+          {TABS[state].empty} {state !== 'parked' && unstartedText(group)}
+        </p>
       ) : (
         <div key={state}>
           {state !== 'running' && <ErrorTable {...shared} />}
@@ -101,21 +103,16 @@ function ErrorTable({ group, state, error: chosen, changeCount, onChoose }: JobP
   // Hide the summary of errors if there are none, or if there is only one record, whose own row shows its error.
   if (data === undefined || data.total < 2 || data.items.every(({ reason }) => reason === undefined))
     return null
-  const { items, total } = data
+  const { total } = data
+  const items = data.items.filter(({ error }) => error !== BEHIND_KEY)
+  const untriedCount = data.items.find(({ error }) => error === BEHIND_KEY)?.count ?? 0
   // If only one row would be hidden, show it: the "Show more" button would take as much space.
   const shownMax = isAll || items.length === ERRORS_SHOWN + 1 ? Infinity : ERRORS_SHOWN
   const rows = items.filter(({ error }, index) => index < shownMax || error === chosen)
-  const rest = rows.reduce((left, { count }) => left - count, total)
+  const rest = rows.reduce((left, { count }) => left - count, total - untriedCount)
   return (
     <table class="job-errors">
-      <thead>
-        <tr>
-          <th class="number">Records</th>
-          <td class="share wide-only" />
-          <th>Last error</th>
-          <td />
-        </tr>
-      </thead>
+      <ErrorHead />
       <tbody>
         {rows.map(({ error, count, reason = error, varies }) => {
           const label = varies ? error : reason
@@ -157,7 +154,31 @@ function ErrorTable({ group, state, error: chosen, changeCount, onChoose }: JobP
             </td>
           </tr>
         )}
+        {untriedCount > 0 && <UntriedRow count={untriedCount} />}
       </tbody>
     </table>
+  )
+}
+
+function UntriedRow({ count }: { count: number }) {
+  return (
+    <tr class="muted">
+      <td class="number">{countText(count)}</td>
+      <td class="wide-only" />
+      <td colSpan={2}>Not tried yet, because an earlier record with the same key is unfinished</td>
+    </tr>
+  )
+}
+
+function ErrorHead() {
+  return (
+    <thead>
+      <tr>
+        <th class="number">Records</th>
+        <td class="share wide-only" />
+        <th>Last error</th>
+        <td />
+      </tr>
+    </thead>
   )
 }

@@ -133,7 +133,7 @@ function Holder({ partition: { owner, releaseInMs, running } }: { partition: Par
   return owner === undefined ? (
     <span class="faint">{running > 0 ? 'an HTTP worker' : 'none'}</span>
   ) : (
-    <span class="owner" title={owner}>
+    <span class="owner clipped" title={owner}>
       {owner}
     </span>
   )
@@ -148,7 +148,7 @@ export function Members({ group, onChange }: ChangeProps) {
           <tr>
             <th>Name</th>
             <th>Partitions</th>
-            <th class="number wide-only">In progress</th>
+            {!group.kafka && <th class="number wide-only">In progress</th>}
             <td />
           </tr>
         </thead>
@@ -163,7 +163,7 @@ export function Members({ group, onChange }: ChangeProps) {
                 )}
               </th>
               <td>{partitions.join(', ') || <span class="faint">standby</span>}</td>
-              <td class="number wide-only">{countText(running)}</td>
+              {!group.kafka && <td class="number wide-only">{countText(running)}</td>}
               <td class="action">
                 <Button
                   look="small"

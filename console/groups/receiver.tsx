@@ -1,7 +1,7 @@
 // The extra section on the screen of a webhook's consumer group: the receiver's URL, and buttons to test and change it.
 import { useState } from 'preact/hooks'
 import { listText } from '../../src/base/display/words.ts'
-import { isWebhookGroup, webhookGroup } from '../../src/services/groups/port/name.ts'
+import { webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { may } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
 import { useAction, useQuery, type Query } from '../api/hooks.ts'
@@ -11,16 +11,12 @@ import { ExactText } from '../ui/exact/exact-text.tsx'
 import { durationText } from '../ui/format.ts'
 import { Loaded, ProblemNote } from '../ui/states.tsx'
 import { secondText } from '../ui/time.ts'
+import { maskedUrl } from './state.ts'
 import { DeleteWebhook, PutWebhook, RotateSecret, webhookAddress } from './webhook-changes.tsx'
 
 const REFRESH_MS = 10_000
 
 type Webhook = Schemas['Webhook']
-
-/** The name of the webhook that a consumer group belongs to, or undefined for an ordinary group. */
-export function webhookNameOf(group: string): string | undefined {
-  return isWebhookGroup(group) ? group.slice(webhookGroup('').length) : undefined
-}
 
 /** Undefined for an ordinary group, and for a user who may not see webhooks. */
 export function useWebhook(topic: string, group: string): Query<Webhook> | undefined {
@@ -49,6 +45,8 @@ export function Receiver({ query, onChanged }: { query: Query<Webhook>; onChange
 function Details({ webhook, onChanged }: { webhook: Webhook; onChanged: () => void }) {
   const { topic, url, headerNames, formerSecretsUntil } = webhook
   const [open, setOpen] = useState<'change' | 'rotate' | 'delete'>()
+  const [isUrlShown, setUrlShown] = useState(false)
+  const masked = maskedUrl(url)
   const onClose = (): void => {
     setOpen(undefined)
     onChanged()
@@ -61,7 +59,12 @@ function Details({ webhook, onChanged }: { webhook: Webhook; onChanged: () => vo
       <div class="row">
         <div class="grow">
           <p class="mono">
-            <span class="faint">POST</span> <ExactText text={url} />
+            <span class="faint">POST</span> <ExactText text={isUrlShown ? url : masked} />{' '}
+            {masked !== url && (
+              <Button look="small plain" onClick={() => setUrlShown(!isUrlShown)}>
+                {isUrlShown ? 'Hide the path' : 'Show the path'}
+              </Button>
+            )}
           </p>
           <p class="small faint">
             Each record is one signed request

@@ -13,6 +13,8 @@ const MODES = {
   queue: 'Each record goes to any one worker. A failing record is retried later, while the others continue.',
 }
 
+const KAFKA_MODE = 'Each partition goes to one consumer. Kafka’s consumers ignore the settings below.'
+
 /** The settings of a group. `isDeletable` is false for a webhook's group, which is deleted together with the webhook. */
 export function Settings({ group, onChange, isDeletable }: ChangeProps & { isDeletable: boolean }) {
   const { mode, config, topic } = group
@@ -22,7 +24,12 @@ export function Settings({ group, onChange, isDeletable }: ChangeProps & { isDel
   return (
     <>
       <SettingsTable title="Settings">
-        <Row name="mode" doc={MODES[mode]} value={mode} byDefault={isWebhook ? mode : 'ordered'} />
+        <Row
+          name="mode"
+          doc={group.kafka ? KAFKA_MODE : MODES[mode]}
+          value={mode}
+          byDefault={isWebhook ? mode : 'ordered'}
+        />
         {groupSettings.names
           .filter((name) => mode === 'queue' || name !== 'order')
           .map((name) => (

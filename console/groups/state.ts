@@ -1,7 +1,7 @@
 import { alsoSkipped } from '../../src/base/display/group-progress.ts'
 import { listText, plural } from '../../src/base/display/words.ts'
 import type { Schemas } from '../api/types.ts'
-import { countText } from '../ui/format.ts'
+import { countText, durationText } from '../ui/format.ts'
 
 type Group = Pick<Schemas['GroupStatus'], 'mode'> & {
   readonly partitions?: readonly Schemas['GroupPartition'][]
@@ -10,6 +10,24 @@ type Group = Pick<Schemas['GroupStatus'], 'mode'> & {
 /** Whether the group has active workers. Recent progress counts too, because an HTTP worker is invisible between its requests. */
 export function hasWorkers({ members, fetches, rates }: Schemas['GroupStatus']): boolean {
   return members.length + fetches + (rates?.done ?? 0) > 0
+}
+
+/** A receiver's URL without its path and query, which often contain a token. */
+export function maskedUrl(url: string): string {
+  const { origin } = new URL(url)
+  return url === origin || url === `${origin}/` ? url : `${origin}/…`
+}
+
+/** Moves the rows of one Kafka group, which has a row for each of its topics, to the first of them. */
+export function withKafkaTogether<Row extends Pick<Schemas['GroupSummary'], 'name' | 'kafka'>>(
+  rows: readonly Row[],
+): Row[][] {
+  const sets = new Map<string | Row, Row[]>()
+  for (const row of rows) {
+    const id = row.kafka ? row.name : row
+    sets.set(id, [...(sets.get(id) ?? []), row])
+  }
+  return [...sets.values()]
 }
 
 /** What a seek does. In a queue, a move forward also gives up the records that wait for a retry. */
@@ -31,6 +49,13 @@ export function seekText(
     ...(total(-1) > 0 ? [`delivers ${plural(total(-1), 'record')} again`] : []),
   ]
   return `The group ${listText(effects) || 'stays where it is'}.`
+}
+
+/** Stands in for the chart of a lag that has not changed. `sampledMs` is the age of the first sample, if there is one. */
+export function steadyLagText(lag: number, sampledMs: number | undefined): string {
+  return sampledMs === undefined
+    ? `${plural(lag, 'record')}. There is no history, because it is sampled only while workers ask for records.`
+    : `Steady at ${plural(lag, 'record')} for the last ${durationText(Math.max(1, Math.round(sampledMs / 1_000)) * 1_000)}.`
 }
 
 /** The moments at which the number of members changed. */

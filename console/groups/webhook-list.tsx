@@ -8,7 +8,7 @@ import { docsLink, groupLink } from '../ui/links.ts'
 import { Pager, usePages } from '../ui/pager.tsx'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
-import { groupsText } from './state.ts'
+import { groupsText, maskedUrl } from './state.ts'
 import { PutWebhook } from './webhook-changes.tsx'
 
 const REFRESH_MS = 3_000
@@ -83,7 +83,7 @@ function WebhookTable({ webhooks }: { webhooks: readonly Schemas['Webhook'][] })
               <a class="row-link" href={groupLink(topic, group)}>
                 {name}
               </a>
-              <p class="clipped small faint">{url}</p>
+              <p class="clipped small faint">{maskedUrl(url)}</p>
               <p class="clipped small faint">owned by {owner}</p>
             </th>
             <td class="state">

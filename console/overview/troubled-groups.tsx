@@ -1,4 +1,5 @@
 import { plural } from '../../src/base/display/words.ts'
+import { isWebhookGroup, webhookNameOf } from '../../src/services/groups/port/name.ts'
 import type { Schemas } from '../api/types.ts'
 import { groupLink, ROOT } from '../ui/links.ts'
 import { StateName } from '../ui/verdict.tsx'
@@ -15,9 +16,11 @@ export function TroubledGroups({ list: { items, totals } }: { list: Schemas['Gro
           <tr key={`${topic}/${name}`}>
             <th scope="row">
               <a class="row-link link" href={groupLink(topic, name)}>
-                {name}
+                {webhookNameOf(name) ?? name}
               </a>{' '}
-              <span class="faint">of {topic}</span>
+              <span class="faint">
+                {isWebhookGroup(name) && 'webhook '}of {topic}
+              </span>
             </th>
             <td class="muted">
               <b>

@@ -1,7 +1,9 @@
+import type { VNode } from 'preact'
 import { useRef } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import { fullBrokers } from '../api/cluster.ts'
 import { useQuery, type Query } from '../api/hooks.ts'
+import { HeldBackNote } from '../records/held-back.tsx'
 import { countText, UNKNOWN } from '../ui/format.ts'
 import { Figures, PageHead, Section } from '../ui/layout.tsx'
 import { partitionLink, ROOT, topicLink } from '../ui/links.ts'
@@ -17,21 +19,23 @@ import { useShown } from './use-stories.ts'
 import type { Paxos } from './story.ts'
 
 const POLL_MS = 1_000
+const TOPIC_POLL_MS = 5_000
 const RATE_SAMPLES = 6
 
 export function Partition({ params: [topic = '', number = ''] }: ScreenProps) {
   const partition = Number(number)
-  const details = useQuery(topic, (signal) =>
-    body(api.GET('/v1/topics/{topic}', { params: { path: { topic } }, signal })),
-  )
-  const count = details.data?.partitions.length ?? 0
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/topics/{topic}', { params: { path: { topic } }, signal }))
+  const partitions = useQuery(topic, load, TOPIC_POLL_MS).data?.partitions ?? []
+  const count = partitions.length
   const step = (by: number) => count > 1 && go(partitionLink(topic, (partition + by + count) % count))
   useShortcut('[', 'Previous partition', () => step(-1))
   useShortcut(']', 'Next partition', () => step(1))
-  return <OnePartition key={`${topic}/${partition}`} topic={topic} partition={partition} />
+  const note = <HeldBackNote topic={topic} partitions={partitions.slice(partition, partition + 1)} />
+  return <OnePartition key={`${topic}/${partition}`} topic={topic} partition={partition} note={note} />
 }
 
-function OnePartition({ topic, partition }: { topic: string; partition: number }) {
+function OnePartition({ topic, partition, note }: { topic: string; partition: number; note: VNode }) {
   const path = { topic, partition }
   const query = useQuery(
     'paxos',
@@ -75,6 +79,7 @@ function OnePartition({ topic, partition }: { topic: string; partition: number }
           />
         )}
       </PageHead>
+      {note}
       <Loaded query={query} lines={10}>
         {(paxos) => (
           <>

@@ -28,7 +28,6 @@ interface TableProps {
 }
 
 export function ScheduleTable({ items, ...rest }: TableProps) {
-  if (items.length === 0) return <p class="muted">This page has no schedules left.</p>
   return (
     <table class="schedule-table card-table">
       <thead>

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { plural } from '../../src/base/display/words.ts'
+import type { ScheduleSearch } from '../../src/base/display/schedule-filter.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import { useQuery } from '../api/hooks.ts'
@@ -13,12 +13,16 @@ import { docsLink } from '../ui/links.ts'
 import { Pager, usePages } from '../ui/pager.tsx'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { secondText } from '../ui/time.ts'
-import { schedulesOf } from './schedule-page.ts'
+import { foundText, schedulesOf, type Scheduled } from './schedule-page.ts'
 import { ScheduleTable, type ScheduleChoice } from './schedule-table.tsx'
+import { scheduleFilter, ScheduleTools } from './schedule-tools.tsx'
 
 /** The response contains the records themselves, so pages are short. */
 const PAGE_SIZE = 20
 const REFRESH_MS = 3_000
+const SEARCH_REFRESH_MS = 30_000
+/** A search for one page gives up after this many requests. Next continues it. */
+const REQUESTS_MAX = 25
 
 /** The Schedules tab of a topic. It allows editing, because the topic's screen has the dialog for that. */
 export function TopicSchedules({ topic: { name } }: { topic: { name: string } }) {
@@ -36,14 +40,13 @@ export function useScheduleStatus(topic: string) {
 }
 
 export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?: boolean }) {
+  const filter = scheduleFilter()
+  const isFiltered = Object.keys(filter).length > 0
   const { query, pager } = usePages(
-    `${topic} schedules`,
-    async (page, signal) => {
-      const params = { path: { topic }, query: { limit: PAGE_SIZE, ...page } }
-      const call = api.GET('/v1/topics/{topic}/schedules', { params, signal, parseAs: 'text' })
-      return schedulesOf(await body(call))
-    },
-    REFRESH_MS,
+    `${topic} schedules ${JSON.stringify(filter)}`,
+    (page, signal) => loadPage(topic, filter, page, signal),
+    // A search reads the records of many schedules, so it is not repeated as often.
+    (filter.prefix ?? filter.keyPrefix) ? SEARCH_REFRESH_MS : REFRESH_MS,
   )
   const [choice, setChoice] = useState<ScheduleChoice>()
   const [result, setResult] = useState<string>()
@@ -64,25 +67,28 @@ export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?:
     <div class="schedules">
       <div role="status">{result && <p class="note">{result}</p>}</div>
       <Loaded query={query}>
-        {({ items, total, problem }) =>
+        {({ items, total, problem, text }) =>
           total > 0 ? (
             <>
               <div class="list-head row">
                 <p class="grow muted">
-                  <b>{plural(total, 'schedule')}</b>, by due time.{' '}
-                  {canEdit
-                    ? 'Readers see a record once it is due.'
-                    : `They belong to ${topic}, so every group gets their records.`}
+                  <b>{text[0]}</b>
+                  {text[1]}{' '}
+                  {!isFiltered &&
+                    (canEdit
+                      ? 'Readers see a record once it is due.'
+                      : `They belong to ${topic}, so every group gets their records.`)}
                 </p>
                 {create}
               </div>
+              <ScheduleTools topic={topic} />
               {problem !== undefined && (
                 <div class="note trouble" role="alert">
                   <b>Records that are due are still waiting.</b>
                   <p>{problem.replace(/^[a-z-]+: /, '')} They are appended as soon as that is possible.</p>
                 </div>
               )}
-              <ScheduleTable {...{ topic, items, canEdit }} onChoose={setChoice} />
+              {items.length > 0 && <ScheduleTable {...{ topic, items, canEdit }} onChoose={setChoice} />}
               <Pager {...pager} size={PAGE_SIZE} />
             </>
           ) : canEdit ? (
@@ -101,6 +107,47 @@ export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?:
       {choice && <ScheduleDialog {...choice} topic={topic} onDone={setResult} onClose={onClose} />}
     </div>
   )
+}
+
+/** Follows the page tokens until the page is full, because the broker ends a page of a search early. */
+async function loadPage(
+  topic: string,
+  filter: ScheduleSearch,
+  start: { pageToken?: string },
+  signal: AbortSignal,
+) {
+  const items: Scheduled[] = []
+  for (let [requests, scanned, page] = [1, 0, start]; ; requests++) {
+    const params = {
+      path: { topic },
+      query: { ...filter, limit: PAGE_SIZE - items.length, ...page } as object,
+    }
+    const list = schedulesOf(
+      await body(api.GET('/v1/topics/{topic}/schedules', { params, signal, parseAs: 'text' })),
+    )
+    items.push(...list.items)
+    scanned += list.scanned ?? 0
+    if (
+      list.nextPageToken === undefined ||
+      items.length === PAGE_SIZE ||
+      !list.scanned ||
+      requests === REQUESTS_MAX
+    ) {
+      const found = { count: items.length, total: list.total, scanned }
+      const isWhole = start.pageToken === undefined && list.nextPageToken === undefined
+      return {
+        ...list,
+        items,
+        text: foundText(
+          filter,
+          found,
+          isWhole,
+          requests === REQUESTS_MAX && list.nextPageToken !== undefined,
+        ),
+      }
+    }
+    page = { pageToken: list.nextPageToken }
+  }
 }
 
 interface DialogProps extends ScheduleChoice {

@@ -22,6 +22,7 @@ export const SCREENS: readonly Screen[] = [
     path: /^topics\/([^/]+)\/(\d+)$/,
     load: async () => (await clusterScreens()).Partition,
   },
+  { path: /^transactions$/, load: async () => (await clusterScreens()).Transactions },
   { path: /^groups$/, load: async () => (await clusterScreens()).GroupList },
   { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await clusterScreens()).Group },
   { path: /^brokers$/, load: async () => (await clusterScreens()).BrokerList },

@@ -1,7 +1,16 @@
+import { isWebhookGroup, webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { api, body } from '../api/client.ts'
 import { PREFIX } from '../api/prefix.ts'
 import { SERVED } from '../api/served.ts'
-import { brokerLink, docsLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
+import {
+  brokerLink,
+  docsLink,
+  groupLink,
+  partitionLink,
+  recordLink,
+  topicLink,
+  transactionsLink,
+} from '../ui/links.ts'
 import { rankDocs, type SearchEntry } from './rank-docs.ts'
 import { SECTIONS } from './sections.ts'
 
@@ -44,8 +53,8 @@ const SOURCES: readonly Source[] = [
     return [...later, ...items.filter(({ name }) => later.length === 0 || !name.startsWith(text))]
       .filter(({ name }) => has(name, text))
       .map(({ name, topic }) => ({
-        kind: 'Consumer group',
-        title: name,
+        kind: isWebhookGroup(name) ? 'Webhook' : 'Consumer group',
+        title: webhookNameOf(name) ?? name,
         detail: `reads ${topic}`,
         href: groupLink(topic, name),
       }))
@@ -55,11 +64,13 @@ const SOURCES: readonly Source[] = [
       .filter(({ id }) => text !== '' && has(`broker ${id}`, text))
       .map(({ id, url }) => ({ kind: 'Broker', title: `Broker ${id}`, detail: url, href: brokerLink(id) })),
   (text) =>
-    SECTIONS.filter(({ name }) => has(name, text)).map(({ name, href }) => ({
-      kind: 'Page',
-      title: name,
-      href,
-    })),
+    [...SECTIONS, { name: 'Transactions', href: transactionsLink() }]
+      .filter(({ name }) => has(name, text))
+      .map(({ name, href }) => ({
+        kind: 'Page',
+        title: name,
+        href,
+      })),
 ]
 
 let index: Promise<SearchEntry[]> | undefined

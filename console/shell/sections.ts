@@ -1,5 +1,5 @@
 import { PREFIX } from '../api/prefix.ts'
-import { ROOT } from '../ui/links.ts'
+import { ROOT, transactionsLink } from '../ui/links.ts'
 
 /** The main navigation. `key` follows `g` in the section's shortcut, and `short` is its name in a narrow window. */
 export const SECTIONS = [
@@ -15,5 +15,6 @@ export const SECTIONS = [
 /** The navigation section of a URL path. Every path outside the console belongs to Docs. */
 export function sectionOf(path: string): (typeof SECTIONS)[number] | undefined {
   if (!path.startsWith(ROOT)) return SECTIONS.at(-1)
+  if (path === transactionsLink()) return SECTIONS[1]
   return SECTIONS.findLast(({ href }) => path.startsWith(href))
 }

@@ -7,6 +7,7 @@ import { CodeLine } from '../ui/controls.tsx'
 import { bytesText, decimalText } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { PageHead } from '../ui/layout.tsx'
+import { transactionsLink } from '../ui/links.ts'
 import { PAGE_SIZE, Pager, usePages } from '../ui/pager.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
@@ -36,7 +37,14 @@ export function TopicList() {
         title={totals?.topics ? plural(totals.topics, noun) : 'Topics'}
         lead={!isEmpty && <Totals totals={totals} />}
       >
-        {!isEmpty && <CreateTopicButton onClick={create} />}
+        {!isEmpty && (
+          <div class="row">
+            <a class="button" href={transactionsLink()}>
+              Transactions
+            </a>
+            <CreateTopicButton onClick={create} />
+          </div>
+        )}
       </PageHead>
       {!isEmpty && <Toolbar search={search} sort={sort} />}
       <Loaded query={query} lines={6}>

@@ -4,6 +4,7 @@ import { may } from '../api/caller.ts'
 import { fullBrokers } from '../api/cluster.ts'
 import { TopicGroups } from '../groups/group-list.tsx'
 import { TopicWebhooks } from '../groups/webhook-list.tsx'
+import { HeldBackNote } from '../records/held-back.tsx'
 import { LatestValues } from '../records/latest-values.tsx'
 import { Produce } from '../records/produce/produce.tsx'
 import { Records } from '../records/records.tsx'
@@ -15,7 +16,6 @@ import { Loaded } from '../ui/states.tsx'
 import { Partitions } from './partitions.tsx'
 import { stoppedText, summaryOf } from './sentences.ts'
 import { Settings } from './settings.tsx'
-import { OpenTransactions } from './transactions.tsx'
 import { useTopic, type LoadedTopic } from './use-topic.ts'
 
 interface Tab {
@@ -65,7 +65,7 @@ export function Topic({ params: [name = ''] }: ScreenProps) {
       <PageHead title={name} trail={[['Topics', `${ROOT}topics`]]} lead={topic && <Summary topic={topic} />}>
         {topic && <Produce topic={topic} />}
       </PageHead>
-      {topic && <OpenTransactions topic={topic} />}
+      {topic && <HeldBackNote topic={name} partitions={topic.partitions} />}
       {topic && (
         <nav class="tabs topic-tabs" aria-label="Views of this topic">
           {tabs.map(({ id, title, short = title }) => (

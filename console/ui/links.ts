@@ -25,6 +25,7 @@ export const recordLink = (topic: string, partition: number | string, offset: nu
   topicLink(topic, { at: `${partition}:${offset}` })
 export const groupLink = (topic: string, group: string, view: View = {}): string =>
   link(view, 'groups', topic, group)
+export const transactionsLink = (topic?: string): string => link({ topic }, 'transactions')
 /** A page of the manual, such as `groups#retries`. */
 export const docsLink = (page: string): string => `${PREFIX}/docs/${page}`
 export const brokerLink = (broker: string | number): string => link({}, 'brokers', broker)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { effectOf, grantsOf, permissionsOf } from '../../console/access/rights.ts'
+import { effectOf, grantsOf, matchesNoTopic, permissionsOf } from '../../console/access/rights.ts'
 import { firstCommand, keysText, lockoutText } from '../../console/access/sentences.ts'
 
 const keyOf = (id: string, grants: string[], expiresAtMs?: number) => ({
@@ -55,4 +55,22 @@ test('a change warns before it takes the last working administrator or the last 
 
 test('the first command of a key stores nothing', () => {
   assert.match(firstCommand(['produce:orders', 'read:stock-*'], 'http://a').command, /\/v1\/whoami/)
+})
+
+test('a grant is marked only if it names topics, and none of them exists', () => {
+  const fine = [
+    'read:orders',
+    'produce:ord*',
+    'read:orders/ada*',
+    'manage:*',
+    'join:x',
+    'transact:x',
+    'read:_synod.audit',
+    'admin',
+  ]
+  const unmatched = ['read:order', 'manage:orders.*', 'produce:order/ada']
+  assert.deepEqual(
+    [...fine, ...unmatched].filter((grant) => matchesNoTopic(grant, ['orders'])),
+    unmatched,
+  )
 })

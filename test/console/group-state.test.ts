@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { firstTab, jobsOf } from '../../console/groups/job-text.ts'
-import { groupsText, memberEvents, seekText } from '../../console/groups/state.ts'
+import { firstTab, jobsOf, unstartedText } from '../../console/groups/job-text.ts'
+import {
+  groupsText,
+  maskedUrl,
+  memberEvents,
+  seekText,
+  steadyLagText,
+  withKafkaTogether,
+} from '../../console/groups/state.ts'
 import type { GroupState } from '../../src/services/groups/port/status.ts'
 
 test('the sentence of a list is about all its pages, and does not call an incomplete list fine', () => {
@@ -81,4 +88,26 @@ test('the chart marks changes in the number of members', () => {
     { atMs: 2, text: 'A member left' },
     { atMs: 3, text: '2 members joined' },
   ])
+})
+
+test('the lag that is in no tab, and one that does not change, get a sentence', () => {
+  assert.equal(unstartedText({ lag: 306, running: 4, delayed: 2 }), '300 records are in line for a worker.')
+  assert.equal(unstartedText({ lag: 6, running: 4, delayed: 2 }), '')
+  assert.equal(steadyLagText(306, 240_300), 'Steady at 306 records for the last 4 min.')
+  assert.match(steadyLagText(1, undefined), /^1 record\. There is no history/)
+})
+
+test('only the rows of a Kafka group move together, to the first of them', () => {
+  const [a, b, own] = [
+    { name: 'a', kafka: 'classic' },
+    { name: 'b', kafka: 'offsets' },
+    { name: 'a' },
+  ] as const
+  assert.deepEqual(withKafkaTogether([a, own, b, { ...own }, { ...a }]), [[a, a], [own], [b], [own]])
+})
+
+test('a receiver is shown without what could be a token', () => {
+  for (const rest of ['/T0/secret', '?token=secret', '/#secret'])
+    assert.equal(maskedUrl(`https://shop.example:8443${rest}`), 'https://shop.example:8443/…')
+  assert.equal(maskedUrl('https://shop.example/'), 'https://shop.example/')
 })

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { stoppedText, summaryOf, warningOf, whyUnused } from '../../console/topics/sentences.ts'
+import { foundText } from '../../console/schedules/schedule-page.ts'
+import { heldBackText, transactionsText } from '../../console/records/transaction-text.ts'
 import { countLoss, isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/display/record-loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
@@ -126,4 +128,38 @@ test('a deletion counts the records behind an open transaction, which no reader 
   assert.match(lossText(await lossOf({ kind: 'topic' })), /also delete 4 records that an open transaction/)
   assert.ok(!isHarmless(await lossOf({ kind: 'settings', config: { retentionMs: 5_000 } })))
   assert.ok(isHarmless(await lossOf({ kind: 'settings', config: { retentionMs: 9_500 } })))
+})
+
+test('transactions are named once they have held readers back for a while', () => {
+  const time = (seconds: number) => new Date(60_000 - seconds * 1_000).toISOString()
+  const held = (transaction: string, seconds: number) => ({
+    heldBack: { transaction, since: time(seconds), count: 2 },
+  })
+  assert.equal(heldBackText([{}, held('a-1', 1)], 60_000), undefined)
+  assert.equal(
+    heldBackText([held('a-1', 9), held('b-1', 1)], 60_000),
+    'Transaction a-1 has kept 2 records from readers for 9 s.',
+  )
+  assert.equal(
+    heldBackText([held('a-1', 9), held('b-1', 40)], 60_000),
+    '2 open transactions have kept 4 records from readers for up to 40 s.',
+  )
+  const open = [3, 40].map((seconds) => ({ startedAt: time(seconds) }))
+  assert.equal(transactionsText([], false, 60_000), 'No transaction is open.')
+  assert.equal(
+    transactionsText(open, true, 60_000),
+    '2 transactions on this page are open, the oldest for 40 s.',
+  )
+})
+
+test('a search for schedules that ended early does not claim that there are none', () => {
+  const found = { count: 0, total: 1_000_000, scanned: 400_000 }
+  assert.equal(
+    foundText({ prefix: 'x' }, found, false, true).join(''),
+    'No schedules whose name begins with “x” among 400,000 of 1,000,000. Next searches on.',
+  )
+  assert.equal(
+    foundText({ keyPrefix: 'k', recurring: true }, { ...found, count: 1 }, true, false).join(''),
+    '1 recurring schedule whose key begins with “k”, of 1,000,000 in all.',
+  )
 })

@@ -26,6 +26,8 @@ export interface Draft {
   readonly keyBase64?: string | undefined
   readonly keptHeaders?: readonly { readonly index: number; readonly name: string; readonly base64: string }[]
   readonly form?: Received['form']
+  /** For an edit of a latest value: the record that must still be the latest of this key. */
+  readonly replaces?: { readonly key: string; readonly offset: number }
   /** Without it, the record is appended now. */
   readonly timing?: Timing
 }
@@ -106,12 +108,14 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
   const timing = draft.timing?.kind === 'now' ? undefined : draft.timing
   const due = timing && dueFields(timing)
   const form = formInBatch(draft)
-  if (form !== undefined || timing?.name || timing?.kind === 'cron') {
+  const expectedKeyOffset = !timing && draft.replaces?.key === draft.key ? draft.replaces.offset : undefined
+  if (form !== undefined || expectedKeyOffset !== undefined || timing?.name || timing?.kind === 'cron') {
     const pairs = headerPairs(draft).map(({ name, base64 }) => [name, base64])
     const rest = {
       ...due,
       ...timing?.kept,
       ...key,
+      expectedKeyOffset,
       contentType: contentType || undefined,
       headersBase64: pairs.length > 0 ? Object.fromEntries(pairs) : undefined,
     }

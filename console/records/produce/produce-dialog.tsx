@@ -50,10 +50,10 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
   )
   // The idempotency key is spent after a success, or if the user has already run a code snippet that contains it.
   const isKeyUsed = action.result !== undefined || action.problem?.code === 'idempotency-key-reused'
-  useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
+  useLayoutEffect(() => void (isKeyUsed && edit(afterStoring(draft, action.result))), [isKeyUsed])
   const { timing = newTiming('now') } = draft
   const isValid = headerMistake(draft) === undefined && isComplete(timing) && topic.config.origin === null
-  const title = initial.timing?.kept ? `Edit a schedule of ${topic.name}` : `Produce to ${topic.name}`
+  const title = `${verbOf(initial)} ${topic.name}`
   const submit = (event: Event): void => {
     event.preventDefault()
     if (isValid) action.run()
@@ -68,7 +68,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
         <h2>{title}</h2>
         <Preface topic={topic} initial={initial} />
         <DraftFields draft={draft} edit={edit} />
-        <TimingFields timing={timing} onChange={(next) => edit({ timing: next })} />
+        {!initial.replaces && <TimingFields timing={timing} onChange={(next) => edit({ timing: next })} />}
         <div class="row">
           {/* Ignore the second click of a double click, which would store a second record. */}
           <Button
@@ -97,6 +97,16 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
   )
 }
 
+function verbOf({ timing, replaces }: Draft): string {
+  return timing?.kept ? 'Edit a schedule of' : replaces ? 'Edit a value of' : 'Produce to'
+}
+
+/** A further edit of a latest value replaces the record that the dialog has just stored. */
+function afterStoring({ key, replaces }: Draft, receipt: Receipt | undefined): Partial<Draft> {
+  const offset = receipt && 'offset' in receipt ? receipt.offset : undefined
+  return replaces && offset !== undefined ? { replaces: { key, offset } } : {}
+}
+
 function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClose'>) {
   if (config.origin !== null)
     return (
@@ -107,6 +117,10 @@ function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClo
           <code>origin</code> to keep the topic as it is.
         </p>
       </div>
+    )
+  if (initial.replaces)
+    return (
+      <p class="small muted">The new value is stored only if no one else has changed this key meanwhile.</p>
     )
   if (initial.form === undefined || initial.timing !== undefined) return null
   return (

@@ -59,6 +59,15 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     assert.doesNotMatch(await page.content(), /synod_key_/)
   })
 
+  await t.test('a grant is marked while no topic matches it', async () => {
+    assert.equal(await page.getByText('no such topic').count(), 0)
+    await ask(url, 'DELETE /v1/topics/orders', undefined, bearer(admin))
+    await page.reload()
+    await page.getByRole('row', { name: /read orders no such topic/ }).waitFor()
+    assert.deepEqual(await accessibilityFindings(page), [])
+    await ask(url, 'PUT /v1/topics/orders', {}, bearer(admin))
+  })
+
   await t.test('a pasted secret finds its key, and only the id gets into the address', async () => {
     await page.getByLabel('Find an API key').fill(service)
     await page.getByText('(you)').waitFor({ state: 'detached' })
@@ -112,7 +121,7 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
 
   await t.test('the audit log says who did what, and who was refused', async () => {
     await page.getByRole('link', { name: 'Audit log' }).click()
-    await page.locator('summary', { hasText: /ops.*Revoke key mailer/ }).waitFor()
+    await page.locator('summary', { hasText: /ops.*Revoke API key mailer/ }).waitFor()
     await press('Refused')
     await page.getByLabel('Find an event').fill('mailer')
     await page.reload()

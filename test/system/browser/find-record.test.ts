@@ -85,7 +85,7 @@ test('finding a record', WITH_BROWSER, async (t) => {
     await press('Use the producer’s time')
     await page.getByText(/the first 500 are listed/).waitFor()
     const day = { month: 'short', day: '2-digit', timeZone: 'Asia/Tokyo' } as const
-    const from = Date.parse(/from=time:([^&]+)/.exec(page.url())![1]!)
+    const from = Date.parse(/from=([^&]+)/.exec(page.url())![1]!)
     assert.ok((await rows.first().innerText()).startsWith(new Date(from).toLocaleDateString('en-US', day)))
     await filter.fill('custmer.name:jurgen*')
     await filter.press('Enter')

@@ -2,11 +2,18 @@ import assert from 'node:assert/strict'
 import { execSync } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import WebSocket from 'ws'
 
 import type { Schemas } from '../../../console/api/types.ts'
 import { startDev } from '../../support/dev-cluster.ts'
-import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  findingsInBothLooks,
+  openPage,
+  startBrowser,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
 const GROUPS = '/v1/topics/orders/groups'
@@ -44,6 +51,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     execSync(await page.locator('pre').innerText(), { stdio: 'ignore' })
     await follow('mailer')
     await see(/No workers\. 3 records behind in orders/)
+    await see('3 records are in line for a worker.')
     await press('Change maxAttempts')
     await dialog.getByRole('spinbutton').fill('1')
     await confirm('Change')
@@ -76,7 +84,10 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     assert.equal((await status('billing')).lag, 3)
     await confirm('Seek')
     assert.equal((await status('billing')).lag, 2)
-    await page.getByRole('img', { name: /^The lag is 2 records/ }).waitFor()
+    await page
+      .getByRole('img', { name: /^The lag is 2 records/ })
+      .or(page.getByText('Steady at 2 records'))
+      .waitFor()
   })
 
   await t.test('a member is removed, and the group is deleted', async (own) => {
@@ -99,6 +110,47 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     await dialog.getByLabel('Type billing to confirm').fill('billing')
     await confirm('Delete')
     await see('The only group')
+  })
+
+  const kafka = new Kafka({ brokers: [cluster.broker('1').kafka], logLevel: logLevel.NOTHING })
+
+  await t.test('a Kafka group is shown as one, without what its consumers ignore', async (own) => {
+    await ask(url, 'PUT /v1/topics/refunds', {})
+    const consumer = kafka.consumer({ groupId: 'ledger', maxWaitTimeInMs: 500 })
+    own.after(() => consumer.disconnect())
+    await consumer.subscribe({ topics: ['orders', 'refunds'] })
+    await consumer.run({ autoCommit: false, eachMessage: async () => {} })
+    await consumer.commitOffsets(['orders', 'refunds'].map((topic) => ({ topic, partition: 0, offset: '0' })))
+    await page.getByRole('row', { name: /^ledger orders Kafka/ }).waitFor()
+    await page.getByRole('link', { name: 'ledger of refunds' }).waitFor({ state: 'attached' })
+    assert.deepEqual(await findingsInBothLooks(page), [])
+    await follow('ledger')
+    await see('This is a Kafka group of the classic protocol, which cannot be paused. It also reads refunds.')
+    assert.equal(await page.getByRole('button', { name: 'Pause' }).or(page.locator('.jobs')).count(), 0)
+  })
+
+  await t.test('a held group, topic and partition lead to the transaction, which is aborted', async (own) => {
+    const producer = kafka.producer({
+      transactionalId: 'etl',
+      transactionTimeout: 600_000,
+      createPartitioner: Partitioners.DefaultPartitioner,
+    })
+    own.after(() => producer.disconnect())
+    await producer.connect()
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: 'draft' }] })
+    await page.getByRole('link', { name: 'Show open transactions' }).waitFor()
+    await page.getByRole('heading').getByRole('link', { name: 'orders' }).click()
+    await see(/^Transaction \S+ has kept 1 record from readers/)
+    await page.goto(`${url}/console/topics/orders/0`)
+    await follow('Show open transactions')
+    const row = page.getByRole('row', { name: /etl ?, owned by anonymous orders partition 0/ })
+    await row.waitFor()
+    assert.deepEqual(await findingsInBothLooks(page), [])
+    await row.getByRole('button', { name: 'Abort' }).click()
+    await confirm('Abort')
+    await see('No transaction is open.')
+    await assert.rejects(transaction.commit())
   })
 
   await t.test('a broker may stop unless a partition needs it, and a drain changes that', async () => {

@@ -53,6 +53,20 @@ test('records for later', WITH_BROWSER, async (t) => {
     await press('Close')
   })
 
+  await t.test('the list is searched by name and key, and limited to recurring schedules', async () => {
+    await ask(url, `PUT ${TOPIC}/schedules/lease`, { delay: '1d', key: 'ada', text: 'x' })
+    await page.getByLabel('Name prefix').fill('lea')
+    await see('2 schedules whose name begins with “lea”')
+    await press('Recurring')
+    await see('1 recurring schedule whose name')
+    await page.getByLabel('Key prefix').fill('ad')
+    await see('No recurring schedules whose name')
+    await press('All')
+    await page.getByRole('row', { name: /lease once/ }).waitFor()
+    assert.equal(await page.locator('tbody tr').count(), 1)
+    await ask(url, `DELETE ${TOPIC}/schedules/lease`)
+  })
+
   await t.test(
     'a group lists the schedules of its topic, and says if it was too late to cancel',
     async () => {
@@ -87,5 +101,7 @@ test('records for later', WITH_BROWSER, async (t) => {
     await row.waitFor()
     assert.equal(await row.getByRole('button').count(), 0)
     assert.equal(await page.getByRole('link', { name: 'Webhooks' }).count(), 0)
+    assert.equal(await page.getByLabel('Key prefix').count(), 0)
+    assert.equal((await fetch(`${url}${TOPIC}/schedules?keyPrefix=a`, { headers: bearer(key) })).status, 403)
   })
 })

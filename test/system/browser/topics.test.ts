@@ -133,6 +133,35 @@ test('the topic list, and the partitions and settings of a topic', WITH_BROWSER,
     await page.getByRole('cell', { name: 'up to 3' }).waitFor()
   })
 
+  await t.test(
+    'latest values are sorted, searched, edited and deleted, but not over an unseen change',
+    async () => {
+      const value = (key: string) => `/v1/topics/people/values/${key}`
+      for (const key of ['ada.10', 'abe']) await ask(url, `PUT ${value(key)}`, { n: 1 })
+      await page.goto(`${url}/console/topics/people#tab=values`)
+      await expectTexts('.row-link', ['abe', 'ada.1', 'ada.2', 'ada.10'])
+      await page.getByLabel('Key prefix').fill('ada.1')
+      await press('Newest')
+      await expectTexts('.row-link', ['ada.10', 'ada.1'])
+      assert.deepEqual(await accessibilityFindings(page), [])
+      await press('Edit: ada.1')
+      const save = async (n: number, outcome: string) => {
+        await dialog.getByLabel('Value').fill(`{"n":${n}}`)
+        await dialog.getByRole('button', { name: 'Produce' }).click()
+        await dialog.getByText(outcome).waitFor()
+      }
+      await save(2, 'at offset 5')
+      await save(3, 'at offset 6')
+      await ask(url, `PUT ${value('ada.1')}`, { n: 4 })
+      await save(5, 'key-changed')
+      assert.deepEqual(await ask(url, `GET ${value('ada.1')}`), { n: 4 })
+      await press('Close')
+      await press('Delete: ada.10')
+      await press('Delete')
+      await expectTexts('.row-link', ['ada.1'])
+    },
+  )
+
   await t.test('a malformed link says so', async () => {
     await page.goto(`${url}/console/topics/100%`)
     await page.getByRole('heading', { name: 'There is no such page' }).waitFor()

@@ -57,6 +57,10 @@ test('webhooks, traces and restores', WITH_BROWSER, async (t) => {
     await see('The receiver will no longer get Authorization.')
     await dialog.getByLabel('URL').fill(`${receiver.url}/new`)
     await press('Change')
+    await dialog.waitFor({ state: 'detached' })
+    await page.locator('.receiver').getByText('with the header').waitFor({ state: 'detached' })
+    assert.doesNotMatch(await page.content(), /\/new/)
+    await press('Show the path')
     await page.locator('.receiver .exact').getByText('/new').waitFor()
     assert.equal((await sendTest()).path, '/new')
   })
@@ -73,6 +77,32 @@ test('webhooks, traces and restores', WITH_BROWSER, async (t) => {
     assert.match(JSON.stringify(await ask(url, `GET ${TOPIC}/webhooks/shop`)), /\/new"/)
     await press('Cancel')
   })
+
+  await t.test(
+    'a 410 is not taken for a pause, nor are records behind their key taken for failures',
+    async () => {
+      receiver.respond = () => 410
+      await ask(url, 'PUT /v1/topics/leads', {})
+      await ask(url, 'POST /v1/topics/leads/batches', {
+        records: [1, 2, 3].map((value) => ({ key: 'ada', value })),
+      })
+      await ask(url, 'PUT /v1/topics/leads/webhooks/crm', { url: receiver.url, from: 'earliest' })
+      await page.getByRole('link', { name: 'Consumer groups', exact: true }).first().click()
+      await page.getByPlaceholder('Name starts with').fill('cr')
+      await see('The only matching group')
+      await page
+        .getByRole('row', { name: /^crm leads webhook Blocked/ })
+        .getByRole('link', { name: 'crm' })
+        .click()
+      await see('Its receiver responded with 410 Gone')
+      await page
+        .locator('.job-errors')
+        .getByRole('row', { name: /^2 Not tried yet/ })
+        .waitFor()
+      assert.match(await page.locator('.job-errors tbody tr').first().innerText(), /^1\s+Status 410/)
+      await page.goto(`${url}/console/topics/orders#tab=webhooks`)
+    },
+  )
 
   await t.test('a webhook can be deleted, also if its group is gone', async () => {
     await ask(url, `DELETE ${TOPIC}/groups/_synod.webhook.shop`)
