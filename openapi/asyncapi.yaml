@@ -1127,6 +1127,7 @@ components:
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
+        - schema-mismatch
         - batch-too-large
         - invalid-config
         - idempotency-key-reused
@@ -1782,6 +1783,12 @@ components:
                 type: string
               detail:
                 type: string
+              index:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: "For `schema-mismatch`: the record of the request, in whose value the pointer is."
+                format: int64
             required:
               - pointer
               - code

@@ -54,7 +54,7 @@ components:
         - 406: `not-acceptable`
         - 408: `request-timeout`
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
-        - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+        - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
@@ -142,6 +142,12 @@ components:
                 type: string
               detail:
                 type: string
+              index:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: "For `schema-mismatch`: the record of the request, in whose value the pointer is."
+                format: int64
             required:
               - pointer
               - code
@@ -213,6 +219,7 @@ components:
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
+        - schema-mismatch
         - batch-too-large
         - invalid-config
         - idempotency-key-reused
@@ -2838,6 +2845,12 @@ components:
           maximum: 10485760
           description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
           format: int64
+        schema:
+          type:
+            - object
+            - "null"
+          additionalProperties: {}
+          description: "A JSON Schema that the value of each new record must match. null: any value."
         compression:
           type: string
           enum:
@@ -2926,6 +2939,7 @@ components:
         - tombstoneMs
         - onFull
         - maxRecordBytes
+        - schema
         - compression
         - maxLagMs
         - maxLagSlots
@@ -3217,6 +3231,12 @@ components:
           maximum: 10485760
           description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
           format: int64
+        schema:
+          type:
+            - object
+            - "null"
+          additionalProperties: {}
+          description: "A JSON Schema that the value of each new record must match. null: any value."
         compression:
           type: string
           enum:
@@ -7683,7 +7703,7 @@ paths:
       tags:
         - topics
       summary: Change a topic’s settings or add partitions
-      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`."
+      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -7778,6 +7798,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch
@@ -7973,6 +7994,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch
@@ -8067,6 +8089,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch
@@ -8147,6 +8170,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch
@@ -8254,6 +8278,7 @@ paths:
         - too-many-partitions
         - idempotency-key-reused
         - key-required
+        - schema-mismatch
         - key-misplaced
         - record-too-large
         - topic-closed
@@ -8400,6 +8425,7 @@ paths:
         - already-exists
         - idempotency-key-reused
         - key-required
+        - schema-mismatch
         - key-misplaced
         - record-too-large
         - topic-closed
@@ -8971,6 +8997,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch
@@ -9079,6 +9106,7 @@ paths:
         - too-many-partitions
         - sequence-gap
         - key-required
+        - schema-mismatch
         - topic-closed
         - topic-read-only
         - offset-mismatch

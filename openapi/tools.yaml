@@ -38,7 +38,7 @@ components:
         - 406: `not-acceptable`
         - 408: `request-timeout`
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
-        - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+        - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
@@ -126,6 +126,12 @@ components:
                 type: string
               detail:
                 type: string
+              index:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: "For `schema-mismatch`: the record of the request, in whose value the pointer is."
+                format: int64
             required:
               - pointer
               - code
@@ -197,6 +203,7 @@ components:
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
+        - schema-mismatch
         - batch-too-large
         - invalid-config
         - idempotency-key-reused
@@ -430,6 +437,12 @@ components:
           maximum: 10485760
           description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
           format: int64
+        schema:
+          type:
+            - object
+            - "null"
+          additionalProperties: {}
+          description: "A JSON Schema that the value of each new record must match. null: any value."
         compression:
           type: string
           enum:
@@ -518,6 +531,7 @@ components:
         - tombstoneMs
         - onFull
         - maxRecordBytes
+        - schema
         - compression
         - maxLagMs
         - maxLagSlots

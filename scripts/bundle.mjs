@@ -69,22 +69,31 @@ const FOR_NODE = {
   logLevel: 'warning',
 }
 
-/** Amazon's SDK becomes one minified file. The main build would leave it unminified, and split it at each dynamic import. */
-const AWS = { name: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' }
-const awsBuild = build({
-  ...FOR_NODE,
-  entryPoints: [AWS.name],
-  outfile: `${OUT}/${AWS.file}`,
-  mainFields: ['module', 'main'],
-  minify: true,
-})
-const awsApart = {
-  name: 'AWS apart',
+/**
+ * Large libraries that few processes load. Each becomes one minified file. The main build would leave them unminified, and split them at
+ * each dynamic import.
+ */
+const APART = [
+  { imported: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' },
+  { imported: './validator.ts', entry: 'src/api/service/schemas/validator.ts', file: 'schema-validator.js' },
+]
+const apartBuilds = APART.map(({ imported, entry = imported, file }) =>
+  build({
+    ...FOR_NODE,
+    entryPoints: [entry],
+    outfile: `${OUT}/${file}`,
+    mainFields: ['module', 'main'],
+    minify: true,
+  }),
+)
+const librariesApart = {
+  name: 'libraries apart',
   setup(bundler) {
-    bundler.onResolve({ filter: new RegExp(`^${AWS.name}$`) }, () => ({
-      path: `./${AWS.file}`,
-      external: true,
-    }))
+    for (const { imported, file } of APART)
+      bundler.onResolve({ filter: new RegExp(`^${imported}$`) }, () => ({
+        path: `./${file}`,
+        external: true,
+      }))
   },
 }
 
@@ -96,7 +105,7 @@ const brokerBuild = build({
   outdir: OUT,
   // Each command stays apart, so that none waits for another's code.
   splitting: true,
-  plugins: [nativeLibraries, englishOnly, awsApart],
+  plugins: [nativeLibraries, englishOnly, librariesApart],
 })
 
 /** `synod/testing` is CommonJS, because Jest cannot load anything else by default. */
@@ -109,9 +118,9 @@ const testingBuild = build({
   define: { 'import.meta.dirname': '__dirname' },
 })
 
-const [{ metafile }, aws, consoleSources] = await Promise.all([
+const [{ metafile }, apart, consoleSources] = await Promise.all([
   brokerBuild,
-  awsBuild,
+  Promise.all(apartBuilds),
   bundleConsole(`${OUT}/console.json`),
   testingBuild,
 ])
@@ -130,7 +139,10 @@ await Promise.all(
 // The packages list the licences of these files.
 writeFileSync(
   'dist/bundled.json',
-  JSON.stringify([...Object.keys({ ...metafile.inputs, ...aws.metafile.inputs }), ...consoleSources]),
+  JSON.stringify([
+    ...Object.keys(Object.assign({}, metafile.inputs, ...apart.map((each) => each.metafile.inputs))),
+    ...consoleSources,
+  ]),
 )
 
 // Removed first, because overwriting a binary would crash the brokers that have loaded it.

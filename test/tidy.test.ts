@@ -163,6 +163,8 @@ describe('the house', () => {
           ![
             // Its library is an optional package.
             'src/api/kafka/records/batch-checksum.ts',
+            // Many clusters have no topic with a schema.
+            'src/api/service/schemas/topic-schema.ts',
             // Few clusters get batches with zstd.
             'src/base/codec/kafka/zstd.ts',
             // Most brokers have no Kafka port.

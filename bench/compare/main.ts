@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path'
 import { enterCloud } from '../support/cloud.ts'
+import { ORDER_SCHEMA } from '../support/json-records.ts'
 import { parseOrExit } from '../support/options.ts'
 import { cpuSeconds, ownMiB } from '../support/processes.ts'
 import { folderUntilExit, saveResult } from '../support/run.ts'
@@ -81,7 +82,10 @@ async function main(): Promise<number> {
       const taking =
         partitions === undefined
           ? systems.filter((system) => canTake(system, workload))
-          : await Promise.all(partitions.map(synod.on))
+          : await Promise.all([
+              ...partitions.map((count) => synod.on(count)),
+              ...(workload.hasSchema === true ? [synod.on(1, ORDER_SCHEMA)] : []),
+            ])
       const rounds = await compare(taking, workload, options)
       const [first, ...others] = taking.map((system) => system.name) as [string, ...string[]]
       const pairs = others.map((other): [string, string] =>

@@ -6,6 +6,8 @@ export interface Workload {
   readonly work: Omit<Work, 'seconds'>
   /** Compare Synod with itself at these partition counts, instead of with other systems. */
   readonly partitions?: readonly number[]
+  /** Compare Synod with itself on a topic that has a schema for the records. */
+  readonly hasSchema?: boolean
   /** Measure deliveries instead of responses: their latency ('times'), or the throughput to many subscribers. */
   readonly reading?: 'times' | { readonly subscribers: number; readonly isBinary: boolean }
   /** Produce over one session of Synod, or through each system's JavaScript client, instead of with the load generators. */
@@ -53,6 +55,13 @@ export const WORKLOADS: readonly Workload[] = [
     question: 'W3 over one WebSocket session in its binary form',
     work: { inFlight: 16, records: 100, bytes: KIB },
     via: 'session',
+  },
+  {
+    name: 'W3-schema',
+    question: 'W3 on a topic with a JSON Schema for its order events',
+    work: { inFlight: 16, records: 100, bytes: KIB },
+    partitions: [1],
+    hasSchema: true,
   },
   {
     name: 'W4',

@@ -1,3 +1,4 @@
+import { z } from 'zod'
 import { Random } from '../../test/support/random.ts'
 
 const WORDS =
@@ -6,6 +7,30 @@ const WORDS =
   )
 const CITIES = ['Lisbon', 'Oslo', 'Kraków', 'Nairobi', 'Osaka', 'Toronto', 'Recife', 'Perth', 'Lyon', 'Pune']
 const STATES = ['created', 'paid', 'packed', 'shipped', 'returned']
+
+/** The schema of the events below, as an application would declare it. */
+export const ORDER_SCHEMA = z.toJSONSchema(
+  z.object({
+    eventId: z.guid(),
+    type: z.enum(STATES.map((state) => `order.${state}`)),
+    occurredAt: z.iso.datetime(),
+    orderId: z.int().positive(),
+    customer: z.object({ id: z.int(), tier: z.enum(['basic', 'plus']), isNew: z.boolean() }),
+    shipping: z.object({ street: z.string(), city: z.string().min(1), method: z.string() }),
+    items: z
+      .array(
+        z.object({
+          sku: z.string().regex(/^SKU-\d+$/),
+          title: z.string(),
+          quantity: z.int().min(1),
+          unitPrice: z.object({ amount: z.number().min(0), currency: z.enum(['EUR', 'USD']) }),
+        }),
+      )
+      .min(1),
+    source: z.object({ service: z.string(), version: z.string(), region: z.string() }),
+    note: z.string().optional(),
+  }),
+)
 
 /** Order events of about 700 bytes, the same in every run. Like real ones, they mix repeated names with ids and amounts that do not compress. */
 export function jsonRecords(count: number): string[] {

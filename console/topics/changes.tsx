@@ -22,7 +22,11 @@ interface ChangeProps {
   onClose: () => void
 }
 
-export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: keyof TopicConfig }) {
+export function ChangeSetting({
+  name,
+  topic,
+  onClose,
+}: ChangeProps & { name: Exclude<keyof TopicConfig, 'schema'> }) {
   const before = topic.config[name]
   const [value, setValue] = useState<SettingValue>(before)
   const isChanged = value !== before && mistakeIn(name, value) === undefined

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { hasKeyIndex, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
-import { Button } from '../ui/controls.tsx'
+import { Button, CodeLine } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { docsLink } from '../ui/links.ts'
@@ -13,9 +13,10 @@ import { Erasures } from './erasures.tsx'
 import { whyUnused } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
-type SettingName = keyof TopicConfig
+type SettingName = Exclude<keyof TopicConfig, 'schema'>
 type Subject = SettingName | 'partitions' | 'delete'
 
+const ROWS = topicSettings.names.filter((name) => name !== 'schema')
 const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
 /** The section of the settings page that shows a setting. Undefined for an internal setting, which is hidden. */
@@ -71,9 +72,14 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
       {GROUPS.map((title) => (
         <SettingsTable title={title}>
           {title === 'Writes' && partitionsRow}
-          {topicSettings.names.filter((name) => groupOf(name, topic.config) === title).map(settingRow)}
+          {ROWS.filter((name) => groupOf(name, topic.config) === title).map(settingRow)}
         </SettingsTable>
       ))}
+      {topic.config.schema && (
+        <Section title="Schema">
+          <CodeLine code={JSON.stringify(topic.config.schema, null, 2)} />
+        </Section>
+      )}
       <Erasures topic={topic.name} />
       <Section title="Delete this topic">
         <div class="row">

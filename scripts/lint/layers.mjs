@@ -33,7 +33,7 @@ export const ORDER = {
     'resources',
     'service.ts',
     'caller.ts',
-    'audit.ts',
+    ['audit.ts', 'schemas'],
     ['gate.ts', 'topics.ts'],
     ['produce', 'read', 'administration.ts', 'operations.ts', 'statistics.ts'],
     ['groups', 'keys', 'transactions'],

@@ -213,6 +213,12 @@ export const ERRORS = {
     cause: 'The record, with its key and headers, exceeds `maxRecordBytes` of the topic or of the broker.',
     hint: 'Split the value, or store it elsewhere and produce its URL.',
   }),
+  'schema-mismatch': permanent({
+    title: 'The value does not match the schema',
+    cause:
+      'The topic has a `schema`, and the value of a record breaks it. `errors` names each record and its field.',
+    hint: 'Correct the value, or change the schema of the topic.',
+  }),
   'batch-too-large': permanent({
     title: 'The request is too large',
     cause: 'The body exceeds 4 MiB (64 KiB for administration), or the batch has more than 1,000 records.',

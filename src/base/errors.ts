@@ -145,6 +145,7 @@ const CHANGEABLE_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'disk-full',
   'transactions-disabled',
   'record-too-large',
+  'schema-mismatch',
   'key-required',
   'key-misplaced',
   'key-index-required',

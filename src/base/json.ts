@@ -38,3 +38,14 @@ export function jsonFieldsOf(text: string): Record<string, unknown> {
   const value = parseJsonIfValid(text)
   return isJsonObject(value) ? value : {}
 }
+
+/** Whether two values of JSON are equal. The order of an object's members does not count. */
+export function isSameJson(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one, inNameOrder) === JSON.stringify(other, inNameOrder)
+}
+
+function inNameOrder(_name: string, value: unknown): unknown {
+  return isJsonObject(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value
+}

@@ -1,3 +1,7 @@
+import { isJsonObject, isSameJson } from './json.ts'
+
+export type JsonObject = Readonly<Record<string, unknown>>
+
 /** One row of a table of settings. Topics and consumer groups each have such a table. */
 export type Setting = {
   /** Shown in the API reference, the generated clients and the manual. */
@@ -12,12 +16,20 @@ export type Setting = {
   | { readonly kind: 'flag'; readonly default: boolean }
   | { readonly kind: 'name'; readonly default: string | null; readonly pattern: RegExp }
   | { readonly kind: 'text'; readonly default: null; readonly pattern: RegExp }
+  | { readonly kind: 'object'; readonly default: null; readonly maxBytes: number }
 )
 
 type ValueOf<Row extends Setting> =
   | (Row extends { readonly words: readonly (infer Word)[] }
       ? Word
-      : { number: number; word: string; flag: boolean; name: string; text: string }[Row['kind']])
+      : {
+          number: number
+          word: string
+          flag: boolean
+          name: string
+          text: string
+          object: JsonObject
+        }[Row['kind']])
   | (Row extends { readonly nullMeans: string } ? null : never)
 
 /** A value for every setting. */
@@ -44,12 +56,12 @@ export interface Difference {
 /** Validates, merges, compares and describes configurations, based on a table that defines each setting. */
 export class Settings<Config extends object, Row extends Setting = Setting> {
   readonly names: readonly (keyof Config & string)[]
-  readonly #owner: string
+  readonly owner: string
   readonly #rows: Record<keyof Config, Row>
 
   constructor(owner: 'topic' | 'group', rows: Record<keyof Config, Row>) {
     this.names = Object.keys(rows) as (keyof Config & string)[]
-    this.#owner = owner
+    this.owner = owner
     this.#rows = rows
   }
 
@@ -60,19 +72,13 @@ export class Settings<Config extends object, Row extends Setting = Setting> {
     return Object.fromEntries(this.names.map((name) => [name, derive(this.#rows[name], name)])) as Result
   }
 
-  /** The description of a setting, with what null means and whether it can be changed. */
-  describe({ doc, nullMeans, isFixed }: Setting): string {
-    const ofNull = nullMeans === undefined ? '' : ` null: ${nullMeans}.`
-    return `${doc}${ofNull}${isFixed ? ` Cannot be changed once the ${this.#owner} exists.` : ''}`
-  }
-
   merge(base: Config, change: ChangeOf<Config>): Config {
     return this.map((_, name) => (change[name] === undefined ? base[name] : change[name]))
   }
 
   differences(asked: ChangeOf<Config>, actual: Config): Difference[] {
     return this.names
-      .filter((name) => asked[name] !== undefined && asked[name] !== actual[name])
+      .filter((name) => asked[name] !== undefined && !isSameJson(asked[name], actual[name]))
       .map((name) => ({ field: `config.${name}`, asked: asked[name], actual: actual[name] }))
   }
 
@@ -93,8 +99,17 @@ export class Settings<Config extends object, Row extends Setting = Setting> {
     const field = this.names.find((name) => this.#rows[name].isFixed && before[name] !== after[name])
     if (field === undefined) return undefined
     const detail = `${field} is ${String(before[field])} and cannot be changed.`
-    return { field, detail, hint: `Create another ${this.#owner} with the value that you need.` }
+    return { field, detail, hint: `Create another ${this.owner} with the value that you need.` }
   }
+}
+
+/** The description of a setting, with what null means and whether it can be changed. */
+export function describeSetting(
+  { owner }: { readonly owner: string },
+  { doc, nullMeans, isFixed }: Setting,
+): string {
+  const ofNull = nullMeans === undefined ? '' : ` null: ${nullMeans}.`
+  return `${doc}${ofNull}${isFixed ? ` Cannot be changed once the ${owner} exists.` : ''}`
 }
 
 function allows(setting: Setting, value: unknown): boolean {
@@ -107,6 +122,8 @@ function allows(setting: Setting, value: unknown): boolean {
     case 'name':
     case 'text':
       return typeof value === 'string' && setting.pattern.test(value)
+    case 'object':
+      return isJsonObject(value) && new Blob([JSON.stringify(value)]).size <= setting.maxBytes
     case 'number':
       return (
         typeof value === 'number' && Number.isInteger(value) && value >= setting.min && value <= setting.max
@@ -124,6 +141,8 @@ function allowedValues(setting: Setting): string {
       return 'a valid name'
     case 'text':
       return `a text that matches ${setting.pattern.source}`
+    case 'object':
+      return `at most ${setting.maxBytes} bytes`
     case 'number':
       return `a whole number from ${setting.min} to ${setting.max}`
   }
@@ -133,6 +152,8 @@ function allowedValues(setting: Setting): string {
 export function describeDifferences(differences: readonly Difference[]): string {
   const show = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
   return differences
-    .map(({ field, actual, asked }) => `${field}: ${show(actual)}, not ${show(asked)}`)
+    .map(({ field, actual, asked }) =>
+      field === 'config.schema' ? `${field} differs` : `${field}: ${show(actual)}, not ${show(asked)}`,
+    )
     .join('; ')
 }

@@ -81,6 +81,13 @@ export const TOPIC_SETTINGS = {
     max: 10 * MIB,
     doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.',
   },
+  schema: {
+    kind: 'object',
+    default: null,
+    maxBytes: 32 * 1024,
+    nullMeans: 'any value',
+    doc: 'A JSON Schema that the value of each new record must match.',
+  },
   compression: {
     kind: 'word',
     default: 'producer',

@@ -22,7 +22,7 @@ test('a setting is shown in its largest exact unit', () => {
   assert.deepEqual(times, ['1 ms', '1,500 ms', '1 second', '90 seconds', '1 hour', '7 days'])
   const sizes = [1, 2 ** 20, 2 ** 20 + 1, 5e8, 1e12].map((bytes) => valueText('retentionBytes', bytes))
   assert.deepEqual(sizes, ['1 byte', '1 MiB', '1,048,577 bytes', '500 MB', '1 TB'])
-  for (const name of topicSettings.names)
+  for (const name of topicSettings.names.filter((each) => each !== 'schema'))
     assert.match(valueText(name, DEFAULT_TOPIC_CONFIG[name]), /^[\w ,]+$/)
 })
 

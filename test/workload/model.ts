@@ -144,7 +144,8 @@ export class Model {
   saw(record: Omit<SynodRecord, 'timestamp'>, askedAtMs = -Infinity): Entry {
     const { topic, partition, offset } = record
     const value = bytesOf(record as SynodRecord)
-    const id = value === undefined ? record.headers?.['id'] : Buffer.from(value).toString().trimEnd()
+    const text = value === undefined ? JSON.stringify(record.value) : Buffer.from(value).toString()
+    const id = (text as string | undefined)?.replace(/^\["(.*)"\]$/, '$1').trimEnd() ?? record.headers?.['id']
     const entry = this.entries.get(id ?? '')
     if (entry?.topic !== topic || entry.partition !== partition || entry.key !== (record.key ?? entry.key))
       throw new Violation(

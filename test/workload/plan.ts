@@ -20,6 +20,7 @@ export const FEATURES = [
   'restore',
   'copies',
   'closing',
+  'schemas',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

@@ -179,11 +179,12 @@ export class Stage {
     })
   }
 
-  /** The record as the library takes it. Its value is its id, and a tombstone has that in a header. */
+  /** The record as the library takes it. Its value is its id, in an array if it needs JSON. A tombstone has its id in a header. */
   recordOf({ id, key, partition, isTombstone }: Entry, mayBeLarge = false) {
     if (isTombstone) return { key, partition, headers: { id } }
     const isLarge = mayBeLarge && this.random.chance(this.plan.largeRate)
-    return { key, partition, text: id.padEnd(isLarge ? LARGE_BYTES : 0) }
+    const text = id.padEnd(isLarge ? LARGE_BYTES : 0)
+    return this.has('schemas') ? { key, partition, value: [text] } : { key, partition, text }
   }
 
   anyTopic(): string {

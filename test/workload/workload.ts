@@ -168,6 +168,7 @@ export class Workload implements Run {
         dedupWindowMs: DEDUP_MS,
         keyIndex: director.has('conditions') && topic === director.inputs,
         keyPlacement: director.has('added-partitions') ? 'free' : 'checked',
+        schema: director.has('schemas') ? { type: 'array', items: { pattern: '^\\S+ *$' } } : null,
       } as const
       await this.#put(topic, { partitions: this.plan.partitions, config })
     }

@@ -19,7 +19,7 @@ const FOLLOWER = fileURLToPath(new URL('../follower-process.js', import.meta.url
 /** One cluster. `on` creates a topic and presents it as a system of its own, which need not be stopped. */
 export interface Synod extends System {
   readonly urls: readonly string[]
-  on(partitions: number): Promise<System>
+  on(partitions: number, schema?: object): Promise<System>
 }
 
 /** Starts three brokers with `synod dev` and creates a topic with one partition. Requests go to its leader. */
@@ -30,12 +30,16 @@ export async function startSynod(
 ): Promise<Synod & Pick<DevCluster, 'lines'>> {
   const cluster = await launchDev({ folder: join(folder, 'synod'), main })
   const pids = pidsOf(cluster)
-  const on = async (partitions: number): Promise<System> => {
-    const topic = `bench-${partitions}`
-    await call(cluster.brokers()[0]!.url, `/v1/topics/${topic}`, json('PUT', { partitions }))
+  const on = async (partitions: number, schema?: object): Promise<System> => {
+    const topic = `bench-${partitions}${schema ? '-schema' : ''}`
+    await call(
+      cluster.brokers()[0]!.url,
+      `/v1/topics/${topic}`,
+      json('PUT', { partitions, ...(schema && { config: { schema } }) }),
+    )
     const url = () => urlOf(cluster, topic)
     return {
-      name: `Synod, ${partitions.toLocaleString('en')} partition${partitions === 1 ? '' : 's'}`,
+      name: `Synod, ${partitions.toLocaleString('en')} partition${partitions === 1 ? '' : 's'}${schema ? ', schema' : ''}`,
       pids,
       load: async (work) => produceWithWrk({ topicUrl: await url() }, bodies, work),
       library: async (work) => produceWithLibrary([new URL(await url()).origin], topic, work),

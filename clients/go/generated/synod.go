@@ -158,6 +158,7 @@ const (
 	ErrorCodeReplicaDamaged         ErrorCode = "replica-damaged"
 	ErrorCodeRequestTimeout         ErrorCode = "request-timeout"
 	ErrorCodeScheduleNotFound       ErrorCode = "schedule-not-found"
+	ErrorCodeSchemaMismatch         ErrorCode = "schema-mismatch"
 	ErrorCodeSearchTooLong          ErrorCode = "search-too-long"
 	ErrorCodeSequenceGap            ErrorCode = "sequence-gap"
 	ErrorCodeTokenExpired           ErrorCode = "token-expired"
@@ -304,6 +305,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeRequestTimeout:
 		return true
 	case ErrorCodeScheduleNotFound:
+		return true
+	case ErrorCodeSchemaMismatch:
 		return true
 	case ErrorCodeSearchTooLong:
 		return true
@@ -3477,8 +3480,11 @@ type Problem struct {
 
 	// Errors All errors in the request body, each with a JSON pointer.
 	Errors *[]struct {
-		Code    string `json:"code"`
-		Detail  string `json:"detail"`
+		Code   string `json:"code"`
+		Detail string `json:"detail"`
+
+		// Index For `schema-mismatch`: the record of the request, in whose value the pointer is.
+		Index   *int64 `json:"index,omitempty"`
 		Pointer string `json:"pointer"`
 	} `json:"errors,omitempty"`
 
@@ -4243,6 +4249,9 @@ type TopicConfig struct {
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs"`
 
+	// Schema A JSON Schema that the value of each new record must match. null: any value.
+	Schema *map[string]interface{} `json:"schema"`
+
 	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
 	TombstoneMs int64 `json:"tombstoneMs"`
 
@@ -4332,6 +4341,9 @@ type TopicConfigChange struct {
 
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs,omitempty"`
+
+	// Schema A JSON Schema that the value of each new record must match. null: any value.
+	Schema *map[string]interface{} `json:"schema,omitempty"`
 
 	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
 	TombstoneMs *int64 `json:"tombstoneMs,omitempty"`
@@ -6484,7 +6496,7 @@ type ClientInterface interface {
 
 	// UpdateTopicWithBody Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6493,7 +6505,7 @@ type ClientInterface interface {
 
 	// UpdateTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -7796,7 +7808,7 @@ func (c *Client) GetTopic(ctx context.Context, topic TopicPath, params *GetTopic
 
 // UpdateTopicWithBody Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7815,7 +7827,7 @@ func (c *Client) UpdateTopicWithBody(ctx context.Context, topic TopicPath, param
 
 // UpdateTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -15656,7 +15668,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateTopicWithBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15665,7 +15677,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -21295,7 +21307,7 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic To
 
 // UpdateTopicWithBodyWithResponse Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21310,7 +21322,7 @@ func (c *ClientWithResponses) UpdateTopicWithBodyWithResponse(ctx context.Contex
 
 // UpdateTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //

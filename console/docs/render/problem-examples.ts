@@ -127,6 +127,12 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     'The body is larger than 1048576 bytes.',
     { bytesMax: 1_048_576 },
   ],
+  'schema-mismatch': [
+    `-d '{"total":"12"}'`,
+    RECORDS,
+    "The record does not match the schema of topic 'orders': /total must be number.",
+    { errors: [{ pointer: '/total', code: 'type', detail: 'must be number' }] },
+  ],
   'batch-too-large': ['-d @too-many.json', BATCHES, 'The batch has 1001 records.'],
   'invalid-config': [
     `-X PATCH -d '{"partitions":1}'`,

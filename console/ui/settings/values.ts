@@ -6,10 +6,11 @@ import { amountText } from './units.ts'
 /** The settings of topics and consumer groups. They can share one table, because no name occurs in both. */
 const SETTINGS = { ...TOPIC_SETTINGS, ...GROUP_SETTINGS }
 
-export type SettingName = keyof typeof SETTINGS
+/** A schema is too large for a row of a table. */
+export type SettingName = Exclude<keyof typeof SETTINGS, 'schema'>
 export type SettingValue = number | string | boolean | null
 
-export function settingOf(name: SettingName): Setting {
+export function settingOf(name: SettingName): Exclude<Setting, { kind: 'object' }> {
   return SETTINGS[name]
 }
 

@@ -31,6 +31,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'topic-config-differs': 409,
   'sequence-gap': 409,
   'key-required': 422,
+  'schema-mismatch': 422,
   'topic-closed': 409,
   'topic-read-only': 409,
   'topic-not-restoring': 409,

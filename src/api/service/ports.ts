@@ -51,7 +51,7 @@ export interface DirectPorts {
   readonly operations: Omit<OperationsPort, 'erase' | 'find'>
   readonly topics: Pick<
     Topics,
-    'create' | 'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition'
+    'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition'
   >
   readonly groups: Pick<ConsumerGroups, 'find' | 'delete' | 'removeMember' | 'lagSamples'>
   readonly webhooks: Pick<Webhooks, 'get' | 'test'>

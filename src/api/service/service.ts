@@ -15,7 +15,7 @@ import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 const UNAUTHENTICATED_PER_ITERATION = 4
 /** How many authenticated requests start per event loop iteration; some take a millisecond. Produces are limited separately. */
 export const REQUESTS_PER_ITERATION = 16
-/** How many bytes of Kafka batches and streamed lines are parsed per event loop iteration: a few milliseconds of work. */
+/** How many bytes of Kafka batches, streamed lines and values with a schema are parsed per event loop iteration: a few milliseconds of work. */
 const UNPACKED_BYTES_PER_ITERATION = 1024 * 1024
 
 /** The state that all callers of one broker share, whatever their protocol. Each `Caller` refers to it. */

@@ -20,6 +20,7 @@ import { permits } from '../../services/access/requirements.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
+import { checkNewSchema } from './schemas/topic-schema.ts'
 
 // Topic lookups. Their errors reveal whether a topic exists, so authorize first. Only `findTopics` and the lists do that themselves.
 
@@ -219,6 +220,7 @@ export async function putTopic(
   let differs: SynodError | undefined
   if (ifRevision === undefined)
     try {
+      await checkNewSchema(caller, spec.config)
       const result = await caller.ports.topics.create(name, spec, authorOf(caller.principal))
       if (onlyCreates && !result.created) throw alreadyExists('topic', name)
       return result
@@ -249,9 +251,12 @@ function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
 }
 
 export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {
+  await checkNewSchema(caller, change.config)
   const topic = await caller.ports.topics.alter(name, change, ifRevision, authorOf(caller.principal))
   // Wait until the other brokers know the new partitions. Until then, they would send a key to its former partition.
-  if (change.partitions !== undefined) await caller.ports.topics.propagate()
+  // Likewise, they would accept values that a new schema forbids.
+  if (change.partitions !== undefined || change.config.schema !== undefined)
+    await caller.ports.topics.propagate()
   return topic
 }
 

@@ -146,7 +146,7 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
     requireWritableTopic(topic, true)
     // Check here, because the plan's error would give the record's index within its topic, not within the request.
     for (const index of indexes) checkRecord(caller, topic, records[index]!.draft, index)
-    const plan = planAppend(caller, topic, placed, PLAIN)
+    const plan = await planAppend(caller, topic, placed, PLAIN, (at) => ({ index: indexes[at]! }))
     plans.push({ plan, indexes })
     for (const { partition } of plan.parts) participants.add(topic.partitions[partition]!.group)
   }

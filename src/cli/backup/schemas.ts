@@ -25,7 +25,7 @@ const topic = z.object({
   name: topicName,
   id: text,
   terms: z.array(term).min(1).max(TERMS_MAX),
-  config: z.record(text, z.union([text, z.number(), z.boolean(), z.null()])),
+  config: z.record(text, z.union([text, z.number(), z.boolean(), z.null(), z.record(text, z.unknown())])),
   replicationFactor: z.int().min(1).max(REPLICATION_FACTOR_MAX).optional(),
   partitions: z
     .array(z.object({ start: whole, end: whole, blocks: z.array(recordBlock) }))

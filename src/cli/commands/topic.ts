@@ -10,7 +10,7 @@ import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retryForOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { settingsText, table } from '../process/text.ts'
+import { printable, settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
 import {
@@ -57,7 +57,7 @@ export function addTopic(program: Command, output: Output): void {
   withClientOptions(topic.command('create').description('create a topic').argument('<name>'))
     .option('--partitions <count>', 'number of partitions', parseWhole)
     .option('--replication-factor <count>', 'copies of each partition', parseWhole)
-    .option('--set <name=value>', 'a topic setting, such as keyIndex=true; can be repeated', setting)
+    .option('--set <name=value>', 'a topic setting, such as schema=@order.json; can be repeated', setting)
     .addHelpText('after', settingsHelp)
     .action((name: string, options: CreateOptions) => create(name, options, output))
   withClientOptions(
@@ -66,7 +66,7 @@ export function addTopic(program: Command, output: Output): void {
   withClientOptions(topic.command('set').description('change the settings of a topic').argument('<name>'))
     .argument(
       '<settings...>',
-      'each as name=value, such as retentionBytes=10GiB or retentionMs=null',
+      'each as name=value, such as retentionBytes=10GiB, retentionMs=null or schema=@order.json',
       setting,
     )
     .option('--yes', 'confirm a change that deletes records')
@@ -165,9 +165,14 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     output.line(
       sh`Readers, retention and compaction wait for that. See: synod transaction list ${topic.name}`,
     )
-  output.line(`\n${settingsText(topic.config)}`)
+  const { schema, ...others } = topic.config
+  output.line(`\n${settingsText(schema === null ? topic.config : others)}`)
   if (hasKeyIndex(topic.config) && !topic.config.keyIndex)
     output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')
+  if (schema !== null)
+    output.line(
+      `\nThe values of new records must match this schema:\n${printable(JSON.stringify(schema, null, 2))}`,
+    )
 }
 
 async function set(

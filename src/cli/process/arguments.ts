@@ -1,7 +1,9 @@
 // Parsers of the values on a command line.
+import { readFileSync } from 'node:fs'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseAmount } from '../../base/sizes.ts'
 import { A_DURATION, parseDuration } from '../../base/time/duration.ts'
+import { messageOf } from '../../base/errors.ts'
 import { CommandError, EXIT } from './errors.ts'
 
 /** Where a consumer group can start. */
@@ -41,7 +43,10 @@ export function retryForOption(): Option {
     .default(RETRY_MS, '30s')
 }
 
-/** Parses `name=value`. Integers, sizes such as 20MiB, durations such as 7d, booleans and null are converted; any other value is a string. */
+/**
+ * Parses `name=value`. Integers, sizes such as 20MiB, durations such as 7d, booleans and null are converted; any other value is a string.
+ * `schema` takes JSON, or `@` and the path of a file with it.
+ */
 export function setting(
   text: string,
   before: Readonly<Record<string, unknown>> = {},
@@ -49,11 +54,22 @@ export function setting(
   const [, name, value] = /^([A-Za-z][\w.-]*)=(.*)$/.exec(text) ?? []
   if (name === undefined || value === undefined)
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
+  if (name === 'schema') return { ...before, schema: schemaOf(value) }
   return {
     ...before,
     [name]: /^(true|false|null)$/.test(value)
       ? (JSON.parse(value) as unknown)
       : (parseAmount(name, value) ?? value),
+  }
+}
+
+function schemaOf(value: string): unknown {
+  try {
+    return JSON.parse(value.startsWith('@') ? readFileSync(value.slice(1), 'utf8') : value)
+  } catch (error) {
+    throw new InvalidArgumentError(
+      `${messageOf(error)}. Name a file with a JSON Schema, as in schema=@order.json.`,
+    )
   }
 }
 

@@ -32,7 +32,7 @@ test('every operation works without a protocol, and authorizes by itself @long',
 
   // The results of earlier steps come from the administrator, as if the rights had changed in between.
   const options = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
-  const plan = planAppend(admin, topic, { draft: textRecord('x'), partition: undefined }, options)
+  const plan = await planAppend(admin, topic, { draft: textRecord('x'), partition: undefined }, options)
   await appendParts(admin, plan)
   const wanted = { topicName: 't', partitions: undefined, from: '0', fallback: 'earliest' } as const
   const target = await findTarget(admin, wanted)

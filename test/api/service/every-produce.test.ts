@@ -92,6 +92,17 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
     assert.equal(log.appends.length, 0)
   },
 
+  async 'a schema refuses a value that does not match, and names its field'(produce, { ports, topic, log }) {
+    await ports.topics.change(topic.name, { schema: { properties: { total: { type: 'number' } } } })
+    const json = (text: string) => produce({ text, contentType: 'application/json' })
+    const { problem } = await json('{"total":"1"}')
+    assert.deepEqual([problem?.code, problem?.status], ['schema-mismatch', 422])
+    assert.match(problem!.detail, /: \/total must be number\.$/)
+    assert.equal((await produce(X)).problem?.code, 'schema-mismatch')
+    assert.equal(log.appends.length, 0)
+    assert.equal((await json('{"total":1}')).receipt?.offset, 0)
+  },
+
   async 'a closed topic takes nothing'(produce, { ports, topic }) {
     await ports.topics.change(topic.name, { closed: true })
     assert.equal((await produce(X)).problem?.code, 'topic-closed')

@@ -34,7 +34,14 @@ function* fieldsOf(path: string, schema: z.core.JSONSchema._JSONSchema): Generat
 
 function settingsOf(owner: string, settings: Record<string, Setting & { queueDefault?: number }>): string[] {
   return Object.entries(settings).map(([name, setting]) => {
-    const bounds = 'max' in setting ? [setting.min, setting.max] : 'words' in setting ? setting.words : []
+    const bounds =
+      'max' in setting
+        ? [setting.min, setting.max]
+        : 'words' in setting
+          ? setting.words
+          : 'maxBytes' in setting
+            ? [setting.maxBytes]
+            : []
     return `${owner} setting ${name} ${JSON.stringify([setting.default, setting.queueDefault, bounds])}`
   })
 }

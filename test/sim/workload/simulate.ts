@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { Gateway } from '../../../src/api/http/gateway.ts'
 import { KafkaGateway } from '../../../src/api/kafka/gateway.ts'
+import { loadValidator } from '../../../src/api/service/schemas/topic-schema.ts'
 import { TransactionShard } from '../../../src/services/transactions/coordinator.ts'
 import { isParticipant } from '../../../src/services/transactions/marker-sender.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
@@ -24,6 +25,9 @@ import { drawAimedFaults, installInnerFaults, timedFaults } from './faults.ts'
 import type { WorkloadMutant } from './mutants/mutant.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 import { virtualizeProcess } from './virtual-process.ts'
+
+// Loading a module takes real time, which would make a run differ from its replay.
+await loadValidator()
 
 const HTTP_PORTS = 8_000
 const KAFKA_PORTS = 9_000

@@ -212,7 +212,11 @@ class KafkaClient {
     // Every other batch is compressed, and so is stored packed.
     const packing = (seq + epoch) % 2 === 0 ? GZIPPED : { attributes: 0 }
     const records = recordBatch(
-      entries.map((entry) => ({ key: entry.key, value: entry.id, timestamp: Date.now() })),
+      entries.map((entry) => ({
+        key: entry.key,
+        value: this.#stage.has('schemas') ? JSON.stringify([entry.id]) : entry.id,
+        timestamp: Date.now(),
+      })),
       { ...packing, producer: { id, epoch, seq }, attributes: TRANSACTIONAL | packing.attributes },
     )
     const request = { transactionalId, acks: -1, topicData: [{ name, partitionData: [{ index, records }] }] }

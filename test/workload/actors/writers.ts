@@ -15,6 +15,7 @@ export function startWriters(stage: Stage): void {
   start('producer with concurrent calls', 1, produceConcurrently)
   if (stage.has('http-transactions')) start('caller of transactions', 1, transact)
   if (stage.has('conditions')) start('conditional writer', 4, useKey)
+  if (stage.has('schemas')) start('producer of wrong values', 1, breakSchema)
 }
 
 function draft(stage: Stage, fields: Partial<Entry> = {}): Entry {
@@ -52,6 +53,24 @@ async function transact(stage: Stage, client: Client): Promise<void> {
     stage.model.settle(entry, 'stored', receipts[index]!.offset)
     stage.met(entry.topic, 'http-transactions')
   }
+}
+
+/** Sends a valid record together with one that breaks the schema. The model then rejects any sight of either. */
+async function breakSchema(stage: Stage, client: Client): Promise<void> {
+  const topic = stage.anyTopic()
+  const [valid, wrong] = [stage.draft({ topic }), stage.draft({ topic })]
+  for (const entry of [valid, wrong]) stage.model.settle(entry, 'absent')
+  const records = [stage.recordOf(valid), { key: wrong.key, partition: wrong.partition, text: wrong.id }]
+  const options = { signal: stage.signal }
+  const sending = stage.random.chance(0.5)
+    ? client.produce(topic, records, options)
+    : client.transact(
+        records.map((record) => ({ ...record, topic })),
+        options,
+      )
+  const result = await stage.attempt(sending, 'schema-mismatch')
+  if (!(result instanceof Failure)) stage.model.settle(wrong, 'stored', result[1]!.offset)
+  else if (result.problem?.code === 'schema-mismatch') stage.met(topic, 'schemas')
 }
 
 async function useKey(stage: Stage, client: Client): Promise<void> {

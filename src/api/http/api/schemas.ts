@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../../base/error-codes.ts'
-import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
+import { describeSetting, type ChangeOf, type Setting, type Settings } from '../../../base/settings.ts'
 import { parseTimestamp } from '../../../base/time/timestamp.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { SELECTION_LIMITS } from '../../../services/log/port/selection.ts'
@@ -75,7 +75,16 @@ export const problemSchema = z
     requestId: z.string().describe('The value of the Request-Id header.'),
     retryAfterMs: count('How long to wait before retrying.').optional(),
     errors: z
-      .array(z.object({ pointer: z.string(), code: z.string(), detail: z.string() }))
+      .array(
+        z.object({
+          pointer: z.string(),
+          code: z.string(),
+          detail: z.string(),
+          index: count(
+            'For `schema-mismatch`: the record of the request, in whose value the pointer is.',
+          ).optional(),
+        }),
+      )
       .optional()
       .describe('All errors in the request body, each with a JSON pointer.'),
   })
@@ -86,7 +95,7 @@ export const problemSchema = z
 /** Builds the fields of a zod object from a table of settings, with one schema per setting. */
 export function settingsShape<Config extends object>(settings: Settings<Config>) {
   return settings.map<{ [Name in keyof Config]: z.ZodType<Config[Name]> }>((setting) => {
-    const schema = valueSchema(setting, settings.describe(setting))
+    const schema = valueSchema(setting, describeSetting(settings, setting))
     return setting.nullMeans === undefined ? schema : schema.nullable()
   })
 }
@@ -94,6 +103,7 @@ export function settingsShape<Config extends object>(settings: Settings<Config>)
 function valueSchema(setting: Setting, description: string): z.ZodType {
   if (setting.kind === 'flag') return z.boolean().openapi({ description })
   if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
+  if (setting.kind === 'object') return z.record(z.string(), z.unknown()).openapi({ description })
   if ('pattern' in setting) return z.string().regex(setting.pattern).openapi({ description })
   return count(description, setting)
 }

@@ -110,7 +110,8 @@ class IngestRequest {
       else {
         for (const line of chunk === 'end' ? this.#lines.end() : this.#lines.push(chunk))
           try {
-            this.#take(line)
+            const checking = this.#take(line)
+            if (checking !== undefined) await checking
           } catch (error) {
             await this.#takeAgain(line, error)
           }
@@ -132,7 +133,7 @@ class IngestRequest {
     }
     if (!this.#isIdempotent || !isChangeableRefusal(error)) throw error
     await this.#storeAll()
-    this.#take(line, error)
+    await this.#take(line, error)
     await this.#storeAll()
     if (this.#ingest.stopError !== undefined) throw error
   }
@@ -151,17 +152,18 @@ class IngestRequest {
   }
 
   /** Parses a line and queues its record for appending. If the line is invalid, throws an error with its line number. */
-  #take(line: SourceLine, refusal?: SynodError): void {
-    if (skipBlank(line.source, 0) === line.source.length) return this.#inflow.give(line.byteCount)
+  #take(line: SourceLine, refusal?: SynodError): Promise<void> | undefined {
+    if (skipBlank(line.source, 0) === line.source.length) {
+      this.#inflow.give(line.byteCount)
+      return undefined
+    }
     this.#response.holdHead()
     try {
-      this.#ingest.add(this.#traced(parseRecord(line.source)), line, refusal)
+      return this.#ingest
+        .add(this.#traced(parseRecord(line.source)), line, refusal)
+        ?.catch(throwAtLine.bind(undefined, line))
     } catch (error) {
-      if (!(error instanceof SynodError)) throw error
-      throw new SynodError(error.code, `Line ${line.number}: ${error.message}`, {
-        hint: error.hint,
-        facts: { ...error.facts, line: line.number },
-      })
+      return throwAtLine(line, error)
     }
   }
 
@@ -212,6 +214,16 @@ class IngestRequest {
     )
     return { ...problemOf(partial), line: first.number, accepted }
   }
+}
+
+function throwAtLine({ number }: SourceLine, error: unknown): never {
+  if (!(error instanceof SynodError)) throw error
+  const { code, message, hint, facts, retryAfterMs } = error
+  throw new SynodError(code, `Line ${number}: ${message}`, {
+    hint,
+    facts: { ...facts, line: number },
+    retryAfterMs,
+  })
 }
 
 function mayBeStored({ receipt, error }: IngestLine): boolean {

@@ -88,7 +88,7 @@ function draftsOf(
   if (line.length <= bytesLeft) return [draftOf(line, key, holdsJson(line, format))]
   // Compacted and key-indexed topics reject oversized lines. If one were split, its last part would become the key's latest value.
   const isTable = isCompacted(topic.config) || topic.config.keyIndex
-  if (isTable || maxRecordBytes < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
+  if (isTable || topic.config.schema !== null || maxRecordBytes < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
     throw new SynodError('record-too-large', `Line ${number} has ${line.length} bytes.`, {
       hint: `A record of this topic has at most ${maxRecordBytes} bytes, and this topic takes no pieces of lines. Shorten the line, or raise maxRecordBytes with PATCH.`,
       facts: { line: number, maxRecordBytes },

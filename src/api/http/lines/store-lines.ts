@@ -64,6 +64,12 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
     let refusal: SynodError | undefined
     try {
       await checkAll(exchange, plans(), rules, write)
+      // All lines match the schema, so the second pass does not check them again.
+      if (topic.config.schema !== null)
+        plans = planner(exchange, target, {
+          ...rules,
+          topic: { ...topic, config: { ...topic.config, schema: null } },
+        })
     } catch (error) {
       if (target.options.idempotency === undefined || !isChangeableRefusal(error)) throw error
       refusal = error
@@ -94,7 +100,7 @@ function planner(exchange: Exchange, { partition, options }: LinesTarget, rules:
   const cost = Math.min(body.length * SHORT_LINE_WEIGHT, LINE_BATCH_BYTES)
   return async function* () {
     const batches = lineBatches(body, rules)
-    for (let index = 0; ; index++) {
+    for (let index = 0, lineCount = 0; ; index++) {
       await service.unpackTurns.enter(cost, account.turn)
       if (outgoing.destroyed) throw new ClientGone('The client went away before its lines were stored.')
       const { value: batch, done } = batches.next()
@@ -105,7 +111,10 @@ function planner(exchange: Exchange, { partition, options }: LinesTarget, rules:
       }))
       // Each batch needs an idempotency key of its own. The spaces prevent collisions with clients' keys, which cannot have any.
       const idempotency = key && { ...key, key: `lines ${hash('sha256', key.key, 'base64url')} ${index}` }
-      yield { ...batch, plan: planAppend(exchange, topic, records, { ...options, idempotency }) }
+      // A topic with a schema takes no pieces of lines, so each record is one line.
+      const place = (position: number) => ({ line: lineCount + position + 1 })
+      yield { ...batch, plan: await planAppend(exchange, topic, records, { ...options, idempotency }, place) }
+      lineCount += records.length
     }
   }
 }

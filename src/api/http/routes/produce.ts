@@ -97,6 +97,7 @@ export const APPEND_CODES = [
   'too-many-partitions',
   'sequence-gap',
   'key-required',
+  'schema-mismatch',
   'topic-closed',
   'topic-read-only',
   'offset-mismatch',
@@ -176,7 +177,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
           const asked = { name: undefined, placed, options, ...timingOf(query, 'invalid-parameter') }
           return scheduleReceipt(request, 202, topic.name, await scheduleRecord(request, topic, asked))
         }
-        const plan = planAppend(request, topic, placed, options)
+        const planned = planAppend(request, topic, placed, options)
+        const plan = planned instanceof Promise ? await planned : planned
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)
@@ -218,7 +220,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         const options = plainOptionsOf(request, headers, query.acks)
         const records = allWithContext(parseBatch(request.body), contextOf(request.incoming), write)
         const found = write.findTopic(records)
-        const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
+        const planned = planAppend(request, found instanceof Promise ? await found : found, records, options)
+        const plan = planned instanceof Promise ? await planned : planned
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)

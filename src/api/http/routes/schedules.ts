@@ -176,6 +176,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         'already-exists',
         'idempotency-key-reused',
         'key-required',
+        'schema-mismatch',
         'key-misplaced',
         'record-too-large',
         'topic-closed',

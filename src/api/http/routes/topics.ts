@@ -221,7 +221,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       access: 'manage',
       summary: 'Change a topic’s settings or add partitions',
       description:
-        'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
+        'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole.',
       request: {
         params: topicParams,
         headers: ifMatch,

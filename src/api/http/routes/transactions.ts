@@ -103,6 +103,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = directEndpoint({
       'too-many-partitions',
       'idempotency-key-reused',
       'key-required',
+      'schema-mismatch',
       'key-misplaced',
       'record-too-large',
       'topic-closed',

@@ -4,6 +4,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { BATCH_BYTES_MAX, kafkaIdempotency } from '../../../services/log/port/record.ts'
 import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
+import { mismatchText, type PlacedMismatch } from '../../service/schemas/topic-schema.ts'
 import { produceRulesOf } from '../admin/topic-config.ts'
 import { LeaderHints } from '../cluster/leaders.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
@@ -118,10 +119,11 @@ async function start(
         baseOffset,
         logAppendTimeMs: usesAppendTime ? appendedAtMs : -1,
       }),
-      (error: unknown) =>
-        hasCode(error, 'key-required')
-          ? keylessRecords(call, error)
-          : (transactions?.appendFailure ?? call.failure)(withOwnCode(error)),
+      (error: unknown) => {
+        if (hasCode(error, 'key-required')) return keylessRecords(call, error)
+        if (hasCode(error, 'schema-mismatch')) return mismatchedRecords(call, error)
+        return (transactions?.appendFailure ?? call.failure)(withOwnCode(error))
+      },
     )
   return { outcome }
 }
@@ -148,6 +150,17 @@ function keylessRecords(call: KafkaCall, error: SynodError) {
     ...call.failure(error),
     errorMessage: 'The topic is compacted, so each record needs a key.',
     recordErrors: indexes.map((batchIndex) => ({ batchIndex })),
+  }
+}
+
+function mismatchedRecords(call: KafkaCall, error: SynodError) {
+  const errors = error.facts['errors'] as PlacedMismatch[]
+  const message = (each: PlacedMismatch) =>
+    `The record does not match the topic's schema: ${mismatchText(each)}.`
+  return {
+    ...call.failure(error),
+    errorMessage: `Record ${errors[0]!.index} of the batch does not match the topic's schema: ${mismatchText(errors[0]!)}.`,
+    recordErrors: errors.map((each) => ({ batchIndex: each.index!, batchIndexErrorMessage: message(each) })),
   }
 }
 

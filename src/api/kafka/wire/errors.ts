@@ -103,6 +103,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'producer-fenced': 'INVALID_PRODUCER_EPOCH',
   'sequence-gap': 'OUT_OF_ORDER_SEQUENCE_NUMBER',
   'key-required': 'INVALID_RECORD',
+  'schema-mismatch': 'INVALID_RECORD',
   'key-misplaced': 'INVALID_RECORD',
   'record-too-large': 'MESSAGE_TOO_LARGE',
   'batch-too-large': 'MESSAGE_TOO_LARGE',

@@ -143,6 +143,12 @@ export async function checkDeadLetterTopic(
       detail: `${field} is '${name}', which is compacted. One dead letter would replace another of its key.`,
       hint: 'Choose a topic whose cleanup is delete.',
     })
+  if (target.config.schema !== null)
+    throw configError({
+      field,
+      detail: `${field} is '${name}', which has a schema. It would refuse the dead letters that failed because of their value.`,
+      hint: 'Choose a topic without a schema.',
+    })
 }
 
 /** The brokers copy dead letters on the caller's behalf, so the caller must be allowed to copy them itself. */

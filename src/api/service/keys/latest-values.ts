@@ -49,7 +49,7 @@ export async function planValue(
     if (options.idempotency === undefined || !hasCode(refusal, 'key-index-required')) throw refusal
     // This may be a retry of a write stored before the key index was turned off. With `refusal`, the log only looks up that receipt.
     return {
-      ...planAppend(caller, await findTopic(caller, name), { draft, partition: undefined }, options),
+      ...(await planAppend(caller, await findTopic(caller, name), { draft, partition: undefined }, options)),
       refusal,
     }
   }

@@ -15,6 +15,7 @@ import { BATCH_BYTES_MAX, type Idempotency } from '../../../services/log/port/re
 import type { TransactionRef } from '../../../services/log/port/transaction.ts'
 import type { Caller } from '../caller.ts'
 import { retryFor } from '../log-reads.ts'
+import { schemaRefusal, type SentValues } from '../schemas/topic-schema.ts'
 import { findPartition } from '../topics.ts'
 import { keyRequired, recordTooLarge } from './plan.ts'
 import { DEADLINE_GRACE_MS, lateAppend } from './write.ts'
@@ -88,9 +89,16 @@ export class BatchProducer {
     let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
-      const refusal = batch.check(records) ?? refusalOf(batch, records)
+      let refusal = batch.check(records) ?? refusalOf(batch, records)
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+      try {
+        // The write queue counts the records while they wait for their check.
+        if (topic.config.schema !== null) refusal ??= await schemaRefusal(caller, topic, valuesOf(records))
+      } catch (error) {
+        leave()
+        throw error
+      }
       this.#storingBytes += byteCount
       return {
         append: (idempotency, transaction) =>
@@ -185,6 +193,23 @@ function refusalOf(
     if (needsKeys && fields[at + SPAN.keyLength] === ABSENT) indexes.push(index)
   }
   return indexes.length > 0 ? keyRequired(topic, indexes[0], { indexes }) : undefined
+}
+
+function valuesOf({ bytes, fields }: RecordSpans): SentValues {
+  const starts: number[] = []
+  for (let at = 0; at < fields.length; at = nextSpan(fields, at)) starts.push(at)
+  return {
+    count: starts.length,
+    place: (index) => ({ index }),
+    at(index) {
+      const [from, length] = [
+        fields[starts[index]! + SPAN.value]!,
+        fields[starts[index]! + SPAN.valueLength]!,
+      ]
+      const value = bytes.subarray(from, from + Math.max(0, length))
+      return { form: length === ABSENT ? 'tombstone' : 'unknown', value }
+    },
+  }
 }
 
 function appendSpans(caller: Caller, request: AppendRequest): Promise<AppendReceipt> {

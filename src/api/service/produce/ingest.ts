@@ -4,6 +4,7 @@ import { invalidParameter, type SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Idempotency } from '../../../services/log/port/record.ts'
 import type { Caller, Interrupt } from '../caller.ts'
+import { schemaRefusal } from '../schemas/topic-schema.ts'
 import { draining } from '../service.ts'
 import { findOrCreateTopic } from '../topics.ts'
 import { IngestLane, type IngestLine, type LaneOwner } from './ingest-lane.ts'
@@ -116,14 +117,24 @@ export class Ingest implements LaneOwner {
 
   /**
    * Queues a line until `flush`. `refusal` is the error of a line that breaks a topic setting. Such a line must be queued alone, and
-   * succeeds only if an earlier attempt of the upload stored it before the setting changed.
+   * succeeds only if an earlier attempt of the upload stored it before the setting changed. If the topic has a schema, it returns a promise,
+   * which must settle before the next call.
    */
   add(
     placed: PlacedDraft,
     { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>,
     refusal?: SynodError,
-  ): void {
+    isChecked = refusal !== undefined,
+  ): Promise<void> | undefined {
     const { draft } = placed
+    if (!isChecked && this.#topic.config.schema !== null)
+      return schemaRefusal(this.caller, this.#topic, {
+        count: 1,
+        at: () => draft,
+        place: () => undefined,
+      }).then((mismatch) =>
+        mismatch ? Promise.reject(mismatch) : this.add(placed, { number, byteCount }, undefined, true),
+      )
     if (this.#isKeyProducer && isKeyProducer(this.caller, this.#topic))
       checkKeyProducer(this.caller, this.#topic, [placed])
     const judged = refusal === undefined ? this.#topic : withoutRecordRules(this.#topic)
@@ -137,6 +148,7 @@ export class Ingest implements LaneOwner {
     ;(this.#lanes.get(partition) ?? this.#openLane(partition)).add(line)
     this.#lines.push(line)
     this.#waitingBytes += byteCount
+    return undefined
   }
 
   flush(): void {

@@ -19,6 +19,7 @@ import { hashPartition } from '../../../services/log/port/partitioner.ts'
 import type { Idempotency, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { TransactionRef } from '../../../services/log/port/transaction.ts'
 import type { Caller } from '../caller.ts'
+import { schemaRefusal, type SentValues } from '../schemas/topic-schema.ts'
 import { findPartition } from '../topics.ts'
 import { authorizeKeys, isKeyProducer, keyProducerOptions, wholeTopicNeeded } from './key-producers.ts'
 import { draftBytes } from './record-limits.ts'
@@ -46,7 +47,7 @@ export interface PlanPart {
   readonly drafts: RecordDraft[]
   /** The index of each draft in the request. */
   readonly positions: number[]
-  conditions?: readonly KeyCondition[]
+  conditions?: readonly KeyCondition[] | undefined
 }
 
 /** Where the records of a request go. */
@@ -63,21 +64,38 @@ export interface AppendPlan {
 /**
  * Checks one record or a list of records against their topic, and groups them by partition. Errors include 'record-too-large',
  * 'partition-not-found', and 'invalid-parameter' if Producer-Seq or Expected-Offset spans several partitions.
+ * It returns a promise only if the topic has a schema, and that may reject with 'schema-mismatch'. `place` then names the records.
  */
 export function planAppend(
   caller: Caller,
   topic: Topic,
   records: PlacedDraft | PlacedDraft[],
   asked: AppendOptions,
-): AppendPlan {
+  place?: SentValues['place'],
+): AppendPlan | Promise<AppendPlan> {
   try {
-    return planParts(caller, topic, records, asked)
+    const plan = planParts(caller, topic, records, asked)
+    return topic.config.schema === null ? plan : withSchemaChecked(caller, plan, records, place)
   } catch (refusal) {
     if (asked.idempotency === undefined || !isChangeableRefusal(refusal)) throw refusal
     const plain = ({ draft, partition }: PlacedDraft) => ({ draft, partition })
     const unconditional = Array.isArray(records) ? records.map(plain) : plain(records)
     return { ...planParts(caller, withoutRecordRules(topic), unconditional, asked), topic, refusal }
   }
+}
+
+async function withSchemaChecked(
+  caller: Caller,
+  plan: AppendPlan,
+  records: PlacedDraft | PlacedDraft[],
+  place: SentValues['place'] = (index) => (Array.isArray(records) ? { index } : undefined),
+): Promise<AppendPlan> {
+  const all = Array.isArray(records) ? records : [records]
+  const at = (position: number) => all[position]!.draft
+  const refusal = await schemaRefusal(caller, plan.topic, { count: all.length, at, place })
+  if (refusal === undefined) return plan
+  if (plan.options.idempotency === undefined) throw refusal
+  return { ...plan, parts: plan.parts.map((part) => ({ ...part, conditions: undefined })), refusal }
 }
 
 /**

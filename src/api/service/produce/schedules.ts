@@ -29,7 +29,7 @@ import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 const CRON_COST = 10
 
 /** Topic settings that accept any record. Schedules from a backup are checked against these, as they were valid when first created. */
-const ANY_RECORD = { maxRecordBytes: Infinity, cleanup: 'delete', keyIndex: false } as const
+const ANY_RECORD = { maxRecordBytes: Infinity, cleanup: 'delete', keyIndex: false, schema: null } as const
 
 export interface ScheduleRequest extends ScheduleTiming {
   /** If undefined, the broker generates a name. */
@@ -61,7 +61,7 @@ export async function scheduleRecord(
   if (isCopy) caller.authorize({ rule: 'manage', topic: topic.name })
   const keepsOwner = isCopy && ownerKeyId !== undefined && permits(caller.principal.grants, 'admin')
   const judged = isCopy ? { ...topic, config: { ...topic.config, ...ANY_RECORD } } : topic
-  let { refusal } = planAppend(caller, judged, placed, options)
+  let { refusal } = await planAppend(caller, judged, placed, options)
   try {
     if (!isCopy) requireWritableTopic(topic, true)
   } catch (error) {

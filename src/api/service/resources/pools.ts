@@ -35,5 +35,6 @@ export function createQueues() {
     stopChecks: queue('stop-checks', 'stop checks', 16),
     topicCreations: queue('topic-creations', 'topics that are created on first use', 256),
     decompressions: queue('decompressions', 'compressed batches and bodies', 1),
+    schemaChecks: queue('schema-checks', 'checks against a schema', 1),
   }
 }

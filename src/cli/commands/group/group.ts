@@ -79,7 +79,7 @@ function settingsHelp({ command }: { readonly command: Command }): string {
   const help = command.createHelp()
   const width = Math.max(...groupSettings.names.map((name) => name.length))
   const items = Object.entries(GROUP_SETTINGS).map(([name, row]) =>
-    help.formatItem(name, width, groupSettings.describe(row), help),
+    help.formatItem(name, width, describeSetting(groupSettings, row), help),
   )
   return ['\nSettings:', ...items].join('\n')
 }

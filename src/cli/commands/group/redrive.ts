@@ -134,13 +134,18 @@ function namingLetter(
       `The key of dead letter ${partition}@${offset} has changed in ${topic} since. A copy would bring its old value back.`,
       { hint: 'Leave such dead letters out with --outdated skip, or copy them anyway with --outdated copy.' },
     )
+  const skip = sh`synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`
+  if (isProblemWith(error, 'schema-mismatch'))
+    return new CommandError(EXIT.refused, `Dead letter ${partition}@${offset} is refused. ${error.message}`, {
+      hint: `Change the schema, or skip it: ${skip}`,
+    })
   // The header `synod-from` can make a letter too large for the topic that it came from.
   if (!isProblemWith(error, 'record-too-large')) return error
   return new CommandError(
     EXIT.refused,
     `Dead letter ${partition}@${offset} is too large for ${topic}. ${error.message}`,
     {
-      hint: sh`Raise maxRecordBytes with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
+      hint: `Raise maxRecordBytes with \`synod topic set\`, or skip it: ${skip}`,
     },
   )
 }

@@ -47,6 +47,7 @@ export class DeadLetters {
     if (group.config.deadLetterTopic !== name) return
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
     if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
+    if (target.config.schema !== null) throw new SynodError('invalid-config', `Topic '${name}' has a schema.`)
     const source = topics.withPartitions(group.topicId, group.partitions.length)
     // Copy nothing while the topic is being restored. If the restore is interrupted and resumed, it loads the group's parked records from
     // the backup again, and they would reach the dead-letter topic twice.
@@ -107,9 +108,9 @@ export class DeadLetters {
   }
 }
 
-export type DeadLetterBlocker = 'gone' | 'compacted' | { readonly whyForbidden: string }
+export type DeadLetterBlocker = 'gone' | 'compacted' | 'typed' | { readonly whyForbidden: string }
 
-/** Why parked records cannot be copied to the dead-letter topic: it is missing, forbidden, or compacted (which could drop some). */
+/** Why parked records cannot be copied to the dead-letter topic: it is missing, forbidden, compacted or has a schema. */
 export function deadLetterBlocker(
   { topics, owners }: CoordinatorHost,
   group: ConsumerGroup,
@@ -120,6 +121,7 @@ export function deadLetterBlocker(
   const target = topics.known(name)
   if (target === undefined) return 'gone'
   if (isCompacted(target.config)) return 'compacted'
+  if (target.config.schema !== null) return 'typed'
   const problem = whyCopyingStopped(owners, group.deadLetterOwner, source.name, name)
   return problem === undefined ? undefined : { whyForbidden: problem }
 }

@@ -68,6 +68,7 @@ const CHANGES: Readonly<Record<string, readonly [Partial<TopicConfig>, readonly 
     [...ALL.filter((name) => name !== 'a schedule'), 'a value'],
   ],
   'record-too-large': [{ maxRecordBytes: 1_024 }, [...ALL, 'a value']],
+  'schema-mismatch': [{ schema: { const: 0 } }, [...ALL, 'a value']],
   'key-required': [{ cleanup: 'compact' }, ALL],
   'key-index-required': [{ keyIndex: false }, ['a value']],
   'transactions-disabled': [{ transactions: false }, ['a schedule', 'a transaction']],

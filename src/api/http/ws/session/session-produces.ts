@@ -68,12 +68,19 @@ export class SessionProduces {
       write = new ProduceRequest(caller, frame.topic, data.length)
       const records = codec.recordsOf(data, frame)
       // Make later produces wait for a conditional one. They would otherwise overtake it while the leader checks its condition.
-      const hold = records.some(({ expected }) => expected !== undefined)
-        ? new Promise<void>((resolve) => (release = resolve))
-        : undefined
-      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic(records)), hold)
-      const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
-      const results = resultsJson(caller, plan, await write.append(plan))
+      const isConditional = records.some(({ expected }) => expected !== undefined)
+      // They also wait while this one is checked against a schema.
+      const found = write.findTopic(records)
+      const hold =
+        isConditional || found instanceof Promise || found.config.schema !== null
+          ? new Promise<void>((resolve) => (release = resolve))
+          : undefined
+      const topic = await this.#inOrder(frame.topic, Promise.resolve(found), hold)
+      const planned = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
+      const plan = planned instanceof Promise ? await planned : planned
+      const appending = write.append(plan)
+      if (!isConditional) release?.()
+      const results = resultsJson(caller, plan, await appending)
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
       link.sendError(error, { id }, idempotency !== undefined)

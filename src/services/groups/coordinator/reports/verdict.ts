@@ -230,6 +230,8 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
   else if (facts.deadLetterBlocker === 'compacted')
     yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
+  else if (facts.deadLetterBlocker === 'typed')
+    yield `Its dead-letter topic ${config.deadLetterTopic} has a schema and could refuse dead letters, so failed records stay parked. Remove its schema, or change deadLetterTopic.`
   else if (facts.deadLetterBlocker !== undefined)
     yield `The copying to ${config.deadLetterTopic} has stopped, so failed records stay parked. ${facts.deadLetterBlocker.whyForbidden} If they should still go there, set it again: ${sh`synod group set ${facts.topic} ${facts.name} deadLetterTopic=${config.deadLetterTopic!}`}`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')

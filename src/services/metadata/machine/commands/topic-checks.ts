@@ -11,9 +11,12 @@ import { PARTITIONS_PER_TOPIC_MAX, replicationFactorOf, type Topic } from '../..
 import type { CommandProblem } from '../outcomes.ts'
 import type { MemberTable } from '../tables/member-table.ts'
 import type { Tables } from '../tables/tables.ts'
+import { schemaBytes } from '../tables/topic-table.ts'
 import { changeProblem, configProblem } from '../topic-config.ts'
 
 export const PARTITIONS_PER_CLUSTER_MAX = 20_000
+/** Every broker holds the schemas of all topics in memory. */
+const SCHEMA_BYTES_PER_CLUSTER_MAX = 16 * 1024 * 1024
 
 /** The replicas of each new partition. */
 export type Replicas = readonly (readonly BrokerId[])[]
@@ -54,8 +57,21 @@ export function creationProblem(
   const replicationFactor = partitions[0]!.length
   return (
     newPartitionsProblem({ before: 0, added: partitions, replicationFactor, by }, tables) ??
-    invalidConfig(configProblem(config, replicationFactor) ?? domainProblem(config, tables.members))
+    invalidConfig(
+      configProblem(config, replicationFactor) ??
+        domainProblem(config, tables.members) ??
+        schemaSpaceProblem(schemaBytes(config), tables),
+    )
   )
+}
+
+function schemaSpaceProblem(addedBytes: number, { topics }: Tables): ConfigProblem | undefined {
+  if (addedBytes <= 0 || topics.allSchemaBytes + addedBytes <= SCHEMA_BYTES_PER_CLUSTER_MAX) return undefined
+  return {
+    field: 'schema',
+    detail: `The schemas of all topics would take more than ${SCHEMA_BYTES_PER_CLUSTER_MAX} bytes of memory.`,
+    hint: 'Remove schemas that are no longer needed, or shorten their descriptions and examples.',
+  }
 }
 
 /** Refuses a failure domain without a broker, which is most likely misspelled. */
@@ -90,6 +106,7 @@ export function alterationProblem(
   const problem =
     revisionProblem(topic, change.ifRevision) ??
     invalidConfig(changeProblem(topic.config, config, replicationFactor)) ??
+    invalidConfig(schemaSpaceProblem(schemaBytes(config) - schemaBytes(topic.config), tables)) ??
     // Check only a new value, so that a failure domain whose brokers were removed does not block other changes.
     (config.leaderDomains === topic.config.leaderDomains
       ? undefined

@@ -41,6 +41,7 @@ const configChange = z
     topicSettings.map<{ [Name in keyof TopicConfig]: z.ZodType<TopicConfig[Name]> }>((setting) => {
       if (setting.kind === 'flag') return z.boolean()
       if (setting.kind === 'word') return z.enum(setting.words)
+      if (setting.kind === 'object') return z.record(z.string(), z.unknown()).nullable()
       if (setting.kind === 'text') return z.string().nullable()
       return setting.nullMeans === undefined ? whole : whole.nullable()
     }),

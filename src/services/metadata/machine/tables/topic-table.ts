@@ -7,7 +7,7 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../../base/topic.ts'
-import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../../base/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { assignedBrokers } from '../../placement/placement-change.ts'
 import { settingsAt } from '../topic-config.ts'
@@ -38,6 +38,13 @@ export interface TopicEntry {
 
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
 
+/** Estimates the memory of a parsed schema: its text, and 32 bytes for each member and element. */
+export function schemaBytes({ schema }: Pick<TopicConfig, 'schema'>): number {
+  if (schema === null) return 0
+  const text = JSON.stringify(schema)
+  return text.length + 32 * (text.match(/[,[{]/g)?.length ?? 0)
+}
+
 /** All topics, indexed by name and by group. */
 export class TopicTable extends JsonTable<string, TopicEntry> {
   /** All names, sorted by code unit. */
@@ -46,6 +53,7 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   readonly #loads = new Map<BrokerId, AssignedLoad>()
   readonly #createdCounts = new Map<string, number>()
   readonly #changing = new Set<GroupId>()
+  #schemaBytes = 0
 
   constructor(stored: StoredState, activeLevel: () => number) {
     super(stored, {
@@ -63,6 +71,11 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
 
   get partitionCount(): number {
     return this.#partitions.size
+  }
+
+  /** The sum of `schemaBytes` over all topics. */
+  get allSchemaBytes(): number {
+    return this.#schemaBytes
   }
 
   partition(group: GroupId): { readonly topic: Topic; readonly placement: PartitionPlacement } | undefined {
@@ -139,6 +152,7 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
 
   /** Adds the topic's partitions to the indexes, or removes them. */
   #count({ topic, creators = {} }: TopicEntry, sign: 1 | -1): void {
+    this.#schemaBytes += sign * schemaBytes(topic.config)
     for (const [principal, count] of Object.entries(creators))
       addToSum(this.#createdCounts, principal, sign * count)
     for (const placement of topic.partitions) {
