@@ -141,9 +141,23 @@ test('docs/testing.md', async (t) => {
     startPython(t, folder, ['-m', 'pytest', '-W', 'error'], { PATH, TMPDIR: temporary }).ended
   assert.match(await pytest(folder), /The command synod is neither in node_modules nor on the PATH/)
 
-  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
-  const command = `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`
-  writeFileSync(join(folder, 'node_modules/.bin/synod'), command, { mode: 0o755 })
+  installSynod(folder)
   assert.match(await pytest(process.env['PATH']!), / 2 passed in /)
   assert.deepEqual(readdirSync(temporary), [])
 })
+
+test('docs/schemas.md', async (t) => {
+  const folder = tempDir(t)
+  installSynod(folder)
+  writeFileSync(join(folder, 'test_models.py'), readFileSync('clients/python/tests/models_with_broker.py'))
+  assert.match(
+    await startPython(t, folder, ['-m', 'pytest'], { PATH: process.env['PATH']! }).ended,
+    / 3 passed in /,
+  )
+})
+
+function installSynod(folder: string): void {
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  const command = `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`
+  writeFileSync(join(folder, 'node_modules/.bin/synod'), command, { mode: 0o755 })
+}

@@ -1,4 +1,5 @@
 import type { Access } from './access.ts'
+import { parserOf, type ParseJson } from './exact-json.ts'
 import type { CallOptions } from './options.ts'
 import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
 import { isNotConnected, reasonOf, type Reachability } from './reachability.ts'
@@ -28,6 +29,8 @@ export class Brokers {
   readonly #urls: readonly string[]
   readonly #fetch: typeof fetch
   readonly #access: Access
+  /** Parses the JSON of their responses. */
+  readonly parseJson: ParseJson
   /** The timeout per attempt, excluding any long-poll wait. It is longer than a broker needs to report `outcome-unknown`. */
   readonly #tryMs: number
   readonly #reachability: Reachability | undefined
@@ -38,6 +41,7 @@ export class Brokers {
     options: {
       readonly fetch?: typeof fetch | undefined
       readonly tryMs?: number | undefined
+      readonly bigints?: boolean | undefined
       readonly access: Access
     },
     reachability?: Reachability,
@@ -50,6 +54,7 @@ export class Brokers {
     }
     this.#fetch = options.fetch ?? ((input, init) => fetch(input, init))
     this.#access = options.access
+    this.parseJson = parserOf(options)
     this.#tryMs = options.tryMs ?? 10_000
     this.#reachability = reachability
   }

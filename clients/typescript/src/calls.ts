@@ -19,7 +19,7 @@ export function call(
 }
 
 export async function callJson<Body>(...request: Parameters<typeof call>): Promise<Body> {
-  return (await (await call(...request)).json()) as Body
+  return request[0].parseJson(await (await call(...request)).text()) as Body
 }
 
 export interface Batch {

@@ -15,6 +15,7 @@ import {
 } from './calls.ts'
 import { webSocketOf } from './connector.ts'
 import { erase } from './erase.ts'
+import { stringifyJson } from './exact-json.ts'
 import { base64Of } from './frames.ts'
 import {
   consume,
@@ -23,7 +24,6 @@ import {
   workBatch,
   type ConsumeBatchesOptions,
   type ConsumeOptions,
-  type GroupBatch,
   type Handler,
   type WorkBatchOptions,
   type WorkOptions,
@@ -57,6 +57,16 @@ import { streamLines, streamRecords } from './stream.ts'
 import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
 import { Table, type TableOptions } from './table.ts'
 import { transact, type TransactionRecord } from './transact.ts'
+import {
+  checkInputs,
+  validBatches,
+  validPage,
+  validRecords,
+  type AllTyped,
+  type Typed,
+  type ValidatedInput,
+  type ValidatedRead,
+} from './typed.ts'
 import { Values } from './values.ts'
 
 export type { AccessOptions } from './access.ts'
@@ -81,12 +91,18 @@ export type { RecordKey, Selection } from './selection.ts'
 export type { Table, TableOptions } from './table.ts'
 export { inTraceOf } from './trace.ts'
 export type { TransactionRecord } from './transact.ts'
+export { InvalidValue, type AllTyped, type Issue, type Typed, type Validator } from './typed.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'isEndless' | 'credit'>
-export type SubscribeOptions = Omit<EachRecordOptions, 'access' | 'sockets' | 'isEndless'>
+export type BatchOptions<Value = unknown> = Omit<EachBatchOptions, 'access' | 'sockets' | 'isEndless' | 'credit'> &
+  ValidatedRead<Value>
+export type SubscribeOptions<Value = unknown> = Omit<EachRecordOptions, 'access' | 'sockets' | 'isEndless'> &
+  ValidatedRead<Value>
 
-/** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. An unknown option is a TypeError. */
+/**
+ * Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. An unknown option is a TypeError.
+ * `Value` is the type of the records' values. Name it, which checks nothing at run time, or pass a validator as the option `schema`.
+ */
 export interface SynodClient {
   /** The broker that gets the next request. */
   readonly url: string
@@ -98,10 +114,10 @@ export interface SynodClient {
    * After a SynodProblem whose `sideEffects` are 'possible', or NoResponse, they may be stored.
    * Concurrent calls have no order. They share requests, unless they have a `signal`, `shouldRetry`, `idempotencyKey`, `from` or a condition.
    */
-  produce(
+  produce<Value = unknown>(
     topic: string,
-    records: readonly RecordInput[],
-    options?: ProduceOptions,
+    records: readonly RecordInput<NoInfer<Value>>[],
+    options?: ProduceOptions & ValidatedInput<Value>,
   ): Promise<readonly Receipt[]>
   /** Produces one record with a raw value. */
   produceBytes(topic: string, value: Uint8Array, options?: ProduceBytesOptions): Promise<Receipt>
@@ -137,9 +153,15 @@ export interface SynodClient {
   /** Returns the raw value of one record. A tombstone has no value. */
   readBytes(topic: string, partition: number, offset: number, options?: ReadOptions): Promise<Uint8Array>
   /** Reads one page of records across all partitions of the topic. */
-  readPage(topic: string, options?: PageOptions): Promise<RecordPage>
+  readPage<Value = unknown>(
+    topic: string,
+    options?: PageOptions & ValidatedRead<Value>,
+  ): Promise<AllTyped<RecordPage, Value>>
   /** Streams the existing records over one connection. Unlike `subscribe`, it does not reconnect. */
-  stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
+  stream<Value = unknown>(
+    topic: string,
+    options?: StreamOptions & ValidatedRead<Value>,
+  ): AsyncGenerator<Typed<SynodRecord, Value>, void, void>
   /** Like `stream`, but yields the records that have arrived together, each with its source text. */
   streamLines(topic: string, options?: StreamOptions): AsyncGenerator<readonly RecordLine[], void, void>
   /**
@@ -148,31 +170,45 @@ export interface SynodClient {
    * request is invalid.
    * A pattern such as `orders-*` follows all matching topics as they come and go, and reads new ones from their beginning.
    */
-  subscribe(
+  subscribe<Value = unknown>(
     topic: string,
-    options?: Omit<SubscribeOptions, 'urls' | 'topic'>,
-  ): AsyncGenerator<SynodRecord, void, void>
+    options?: Omit<SubscribeOptions, 'urls' | 'topic' | 'bigints' | 'schema'> & ValidatedRead<Value>,
+  ): AsyncGenerator<Typed<SynodRecord, Value>, void, void>
   /** Like `subscribe`, but yields batches, each with the cursor to store together with its result. */
-  subscribeBatches(
+  subscribeBatches<Value = unknown>(
     topic: string,
-    options?: Omit<BatchOptions, 'urls' | 'topic'>,
-  ): AsyncGenerator<RecordBatch, void, void>
+    options?: Omit<BatchOptions, 'urls' | 'topic' | 'bigints' | 'schema'> & ValidatedRead<Value>,
+  ): AsyncGenerator<AllTyped<RecordBatch, Value>, void, void>
   /**
    * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
    * so call `done` before a `break`. Extends leases and reconnects for as long as the loop runs. Throws SynodProblem if it cannot
    * continue: the topic or the group was deleted, the mode differs, or another process has taken the member's name.
    */
-  consume(topic: string, options: ConsumeOptions): AsyncGenerator<GroupRecord, void, void>
+  consume<Value = unknown>(
+    topic: string,
+    options: ConsumeOptions<Value>,
+  ): AsyncGenerator<Typed<GroupRecord, Value>, void, void>
   /**
    * Like `consume`, but calls `handler` for up to `concurrency` records at once. A record is done when its handler returns, and
    * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished, or `stopTimeoutMs` has passed.
    * With an OpenTelemetry SDK, the handler runs in the record's trace.
    */
-  work(topic: string, options: WorkOptions, handler: Handler): Promise<void>
+  work<Value = unknown>(
+    topic: string,
+    options: WorkOptions<GroupRecord, Value>,
+    handler: Handler<Typed<GroupRecord, Value>>,
+  ): Promise<void>
   /** Like `consume`, but yields batches. Asking for the next batch acknowledges all records that were not failed or released. */
-  consumeBatches(topic: string, options: ConsumeBatchesOptions): AsyncGenerator<GroupBatch, void, void>
+  consumeBatches<Value = unknown>(
+    topic: string,
+    options: ConsumeBatchesOptions<Value>,
+  ): AsyncGenerator<readonly Typed<GroupRecord, Value>[], void, void>
   /** Like `work`, for batches. Records not yet done, failed or released are done when the handler returns, and fail if it throws. */
-  workBatch(topic: string, options: WorkBatchOptions, handler: Handler<GroupBatch>): Promise<void>
+  workBatch<Value = unknown>(
+    topic: string,
+    options: WorkBatchOptions<Value>,
+    handler: Handler<readonly Typed<GroupRecord, Value>[]>,
+  ): Promise<void>
   /** Gets, puts, deletes and lists the latest values of a topic's keys. */
   values(topic: string): Values
   /** Loads the latest record of each key, and keeps them current until the table is closed. */
@@ -201,8 +237,16 @@ export function createSynodClient(
   const reachability = new Reachability(urls, options.onWarning)
   const access = new Access(options)
   const brokers = new Brokers(urls, { ...options, access }, reachability)
-  const { fetch, WebSocket, shareRequests = fetch === undefined } = options
-  const linked = <More>(topic: string, more: More) => ({ fetch, WebSocket, ...more, urls, topic, access })
+  const { fetch, WebSocket, bigints, shareRequests = fetch === undefined } = options
+  const linked = <More>(topic: string, more: More) => ({
+    fetch,
+    WebSocket,
+    ...more,
+    urls,
+    topic,
+    bigints,
+    access,
+  })
   return {
     get url() {
       return brokers.current
@@ -210,13 +254,20 @@ export function createSynodClient(
     ...writingCalls(brokers, shareRequests),
     ...readingCalls(brokers),
     subscribe: (topic, more = {}) =>
-      subscribeRecords(linked(topic, checked(more, OPTIONS.subscribe)), reachability),
+      typed(
+        validRecords(subscribeRecords(linked(topic, checked(more, OPTIONS.subscribe)), reachability), more),
+      ),
     subscribeBatches: (topic, more = {}) =>
-      subscribeBatches(linked(topic, checked(more, OPTIONS.subscribeBatches)), reachability),
-    consume: (topic, more) => consume(linked(topic, more), reachability),
-    work: (topic, more, handler) => work(linked(topic, more), reachability, handler),
-    consumeBatches: (topic, more) => consumeBatches(linked(topic, more), reachability),
-    workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, handler),
+      typed(
+        validBatches(
+          subscribeBatches(linked(topic, checked(more, OPTIONS.subscribeBatches)), reachability),
+          more,
+        ),
+      ),
+    consume: (topic, more) => typed(consume(linked(topic, more), reachability)),
+    work: (topic, more, handler) => work(linked(topic, more), reachability, typed(handler)),
+    consumeBatches: (topic, more) => typed(consumeBatches(linked(topic, more), reachability)),
+    workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, typed(handler)),
     produceLater: async (topic, record, due, more = {}) =>
       new Schedules(brokers, topic).put(drawKey(), record, due, checked(more, OPTIONS.call)),
     schedules: (topic) => new Schedules(brokers, topic),
@@ -247,6 +298,11 @@ export function createSynodClient(
   }
 }
 
+/** Gives values the type that the caller has named, or that its validator has checked. */
+function typed<Result>(untyped: unknown): Result {
+  return untyped as Result
+}
+
 /** The client's methods that write. Each of their requests is safe to retry. */
 function writingCalls(
   brokers: Brokers,
@@ -273,9 +329,10 @@ function writingCalls(
     },
     async produce(topic, records, more = {}) {
       checked(more, OPTIONS.produce)
+      if (more.schema !== undefined) await checkInputs(records, more.schema)
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
       if (shareRequests && mayShare(records, more)) return shared.produce(path, records, more)
-      const body = JSON.stringify({ records })
+      const body = stringifyJson({ records })
       const recordCount = records.length
       return store(more, {
         topic,
@@ -347,22 +404,25 @@ function readingCalls(
       const from = cursor === undefined ? more.from : `cursor:${cursor}`
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
       const path = `${pathOf(topic)}/records${queryOf({ from, until, limit, order, wait, ...selectionFields(more) })}`
-      return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
+      const request = { method: 'GET', path, headers: readHeaders(more) }
+      return typed(await validPage(await callJson<RecordPage>(brokers, request, more), more))
     },
-    stream: (topic, more = {}) => streamRecords(lines(topic, more), more.signal),
+    stream: (topic, { schema, onInvalid, ...more } = {}) =>
+      typed(validRecords(streamRecords(lines(topic, more), more.signal), { schema, onInvalid })),
     streamLines: lines,
     get: (path, more = {}) => callJson(brokers, { method: 'GET', path }, more),
   }
 }
 
 /** `SynodClient.subscribe` without a client. */
-export function subscribe(
-  options: SubscribeOptions & AccessOptions & Pick<ClientOptions, 'onWarning'>,
-): AsyncGenerator<SynodRecord, void, void> {
-  return subscribeRecords(
+export function subscribe<Value = unknown>(
+  options: SubscribeOptions<Value> & AccessOptions & Pick<ClientOptions, 'onWarning'>,
+): AsyncGenerator<Typed<SynodRecord, Value>, void, void> {
+  const records = subscribeRecords(
     { ...checked(options, OPTIONS.subscribeAlone), access: new Access(options) },
     new Reachability(options.urls, options.onWarning),
   )
+  return typed(validRecords(records, options))
 }
 
 /** Sends a produce with the headers that make it safe to repeat. */

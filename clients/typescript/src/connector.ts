@@ -20,6 +20,8 @@ export interface ConnectorOptions {
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
   readonly fetch?: typeof fetch | undefined
+  /** See `ClientOptions`. */
+  readonly bigints?: boolean | undefined
   readonly access: Access
   /** A pool of WebSockets to share with other subscriptions. Without it, the subscription opens its own socket. */
   readonly sockets?: SharedSockets | undefined
@@ -48,8 +50,14 @@ export class Connector {
   }
 
   open(listener: SocketListener): Channel {
-    const { access, sockets } = this.#options
-    const options = { WebSocket: this.#WebSocket, url: this.url, access, warn: this.#reachability.warn }
+    const { access, sockets, bigints } = this.#options
+    const options = {
+      WebSocket: this.#WebSocket,
+      url: this.url,
+      access,
+      bigints,
+      warn: this.#reachability.warn,
+    }
     return sockets?.open(options, listener) ?? new FrameSocket(options, listener)
   }
 

@@ -1,3 +1,4 @@
+import type { ParseJson } from './exact-json.ts'
 import type { Problem } from './problem.ts'
 import { keyBytesOf, type SynodRecord } from './records.ts'
 
@@ -156,7 +157,7 @@ export function encodeFrame(frame: ClientFrame): Uint8Array<ArrayBuffer> {
 }
 
 /** Throws for a malformed frame. */
-export function decodeFrame(data: ArrayBuffer): ServerFrame {
+export function decodeFrame(data: ArrayBuffer, parseValue: ParseJson = JSON.parse): ServerFrame {
   const headerEnd = LENGTH_BYTES + new DataView(data).getUint32(0)
   const headerBytes = new Uint8Array(data, LENGTH_BYTES, headerEnd - LENGTH_BYTES)
   const header = JSON.parse(decoder.decode(headerBytes)) as Header
@@ -172,7 +173,7 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
       values.push(value)
       if (value === undefined) return head
       at += value.length
-      if (form === 'json') return { ...head, value: JSON.parse(decoder.decode(value)) as unknown }
+      if (form === 'json') return { ...head, value: parseValue(decoder.decode(value)) }
       return form === 'text' ? { ...head, text: decoder.decode(value) } : { ...head, base64: base64Of(value) }
     },
   )

@@ -1,4 +1,5 @@
 /** Repeatable loads. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants. */
+import { stringifyJson } from './exact-json.ts'
 import type { Batch } from './calls.ts'
 import { SynodProblem } from './problem.ts'
 import { keyBytesOf, type Receipt, type RecordInput } from './records.ts'
@@ -78,7 +79,7 @@ export async function ingest(
     const partition = record.partition ?? hash(keyBytesOf(record) ?? encoder.encode(loadId)) % partitionCount
     const batch = pending.get(partition) ?? { producerId: first, seq: 0, records: [], bytes: 0 }
     pending.set(partition, batch)
-    const json = JSON.stringify({ ...record, partition })
+    const json = stringifyJson({ ...record, partition })
     batch.records.push(json)
     batch.bytes += encoder.encode(json).length
     if (batch.records.length === BATCH_RECORDS || batch.bytes >= batchBytes) await flush(partition, batch)

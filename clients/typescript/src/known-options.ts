@@ -5,8 +5,10 @@ const READ = ['readAfter', ...CALL] as const
 const WRITE = ['idempotencyKey', 'acks', ...CALL] as const
 const PRODUCE = ['from', 'expectedOffset', ...WRITE] as const
 const SELECTION = ['key', 'keyPrefix', 'filter'] as const
+const VALIDATION = ['schema', 'onInvalid'] as const
 const FEED = [
   ...SELECTION,
+  ...VALIDATION,
   'from',
   'until',
   'cursor',
@@ -21,12 +23,12 @@ const FEED = [
 
 export const OPTIONS = {
   call: CALL,
-  produce: PRODUCE,
+  produce: ['schema', ...PRODUCE],
   produceBytes: ['key', 'partition', 'contentType', 'headers', ...PRODUCE],
   transact: ['done', 'idempotencyKey', ...CALL],
   ingest: ['loadId', ...CALL],
   readBytes: READ,
-  readPage: [...SELECTION, 'order', 'from', 'until', 'cursor', 'limit', 'waitMs', ...READ],
+  readPage: [...SELECTION, ...VALIDATION, 'order', 'from', 'until', 'cursor', 'limit', 'waitMs', ...READ],
   stream: [...SELECTION, 'from', 'until', 'partition', ...READ],
   subscribe: FEED,
   subscribeAlone: [
@@ -39,6 +41,7 @@ export const OPTIONS = {
     'keyFile',
     'tls',
     'onWarning',
+    'bigints',
     ...FEED,
   ],
   subscribeBatches: ['limit', 'waitMs', ...FEED],

@@ -12,6 +12,8 @@ export interface ClientOptions extends AccessOptions {
    * context of each call.
    */
   readonly shareRequests?: boolean | undefined
+  /** Whether all reads return the integers beyond ±(2^53 - 1) as bigints, instead of rounding them. Smaller ones stay numbers. */
+  readonly bigints?: boolean | undefined
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
   /** The timeout per attempt. The wait of a long poll is added to it. Default: 10 s. */

@@ -11,7 +11,7 @@ export interface SynodRecord {
   readonly key?: string
   /** Replaces `key` if the key is not UTF-8. `keyBytesOf` handles both. */
   readonly keyBase64?: string
-  /** From `JSON.parse`, which rounds integers beyond 2^53. `readBytes` returns the stored JSON. */
+  /** Parsed JSON. Integers beyond 2^53 are rounded, unless the client has the option `bigints`. */
   readonly value?: unknown
   readonly text?: string
   readonly base64?: string
@@ -23,12 +23,12 @@ export interface SynodRecord {
 }
 
 /** A record to produce: at most one of `value`, `text` and `base64`; with none of them it is a tombstone. */
-export interface RecordInput {
+export interface RecordInput<Value = unknown> {
   readonly key?: string
   /** Instead of `key`: any bytes. */
   readonly keyBase64?: string
-  /** Any JSON. */
-  readonly value?: unknown
+  /** Any JSON. A bigint is stored as its digits. */
+  readonly value?: Value
   readonly text?: string
   readonly base64?: string
   /** With a JSON type, `text` is stored as JSON, byte for byte. That keeps numbers which JavaScript would round. */

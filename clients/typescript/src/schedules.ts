@@ -1,3 +1,4 @@
+import { stringifyJson } from './exact-json.ts'
 import type { Brokers } from './brokers.ts'
 import { callJson, drawKey, JSON_HEADERS, pathOf, queryOf } from './calls.ts'
 import { checked, OPTIONS } from './known-options.ts'
@@ -58,7 +59,7 @@ export class Schedules {
     const { delayMs, ...others } = checked(timing, OPTIONS.timing) as { readonly delayMs?: number }
     const delay = delayMs === undefined ? undefined : `${Math.max(0, Math.ceil(delayMs))}ms`
     const headers = { ...JSON_HEADERS, 'idempotency-key': idempotencyKey }
-    const body = JSON.stringify({ ...record, ...others, delay })
+    const body = stringifyJson({ ...record, ...others, delay })
     return callJson(this.#brokers, { method: 'PUT', path: this.#pathOf(name), headers, body }, options)
   }
 

@@ -1,4 +1,5 @@
 /** Lets concurrent `produce` calls share a request. See "Shared requests" in clients/DESIGN.md. */
+import { stringifyJson } from './exact-json.ts'
 import { isUnclear } from './brokers.ts'
 import { CALL_MS, type Batch } from './calls.ts'
 import type { CallOptions, ProduceOptions } from './options.ts'
@@ -77,7 +78,7 @@ export class SharedRequests {
   produce(path: string, records: readonly RecordInput[], options: CallOptions): Promise<readonly Receipt[]> {
     const trace = withActiveTrace()
     const isTraced = 'traceparent' in trace
-    const json = JSON.stringify(isTraced ? records.map((record) => withTrace(record, trace)) : records).slice(
+    const json = stringifyJson(isTraced ? records.map((record) => withTrace(record, trace)) : records).slice(
       1,
       -1,
     )

@@ -1,4 +1,5 @@
 import type { Access } from './access.ts'
+import { parserOf } from './exact-json.ts'
 import { decodeFrame, encodeFrame, SUBPROTOCOL, type ClientFrame, type ServerFrame } from './frames.ts'
 import { SynodProblem } from './problem.ts'
 
@@ -35,6 +36,7 @@ export interface SocketOptions {
   readonly WebSocket: WebSocketConstructor
   readonly url: string
   readonly access: Access
+  readonly bigints?: boolean | undefined
   readonly warn: (message: string) => void
 }
 
@@ -139,7 +141,7 @@ export class FrameSocket {
     if (this.#hasEnded) return
     try {
       if (!(data instanceof ArrayBuffer)) throw new TypeError('Unexpected text message.')
-      const frame = decodeFrame(data)
+      const frame = decodeFrame(data, parserOf(this.#options))
       if (frame.type === 'goaway') this.drop()
       else if (frame.type === 'expiring') this.#renew().catch((error: Error) => this.#warnOfRenewal(error))
       else if (frame.type === 'error' && frame.id === RENEWAL_ID)

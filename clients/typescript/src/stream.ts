@@ -44,7 +44,7 @@ export async function* streamLines(
     for await (const lines of linesOf(read, url)) {
       if (signal?.aborted === true) return
       const parsed = lines.map((line) => ({
-        record: JSON.parse(line) as SynodRecord & { problem?: unknown; end?: unknown },
+        record: brokers.parseJson(line) as SynodRecord & { problem?: unknown; end?: unknown },
         line,
       }))
       const { problem, end } = parsed.at(-1)?.record ?? {}

@@ -1,3 +1,4 @@
+import { stringifyJson } from './exact-json.ts'
 import type { Brokers } from './brokers.ts'
 import { callJson, drawKey, JSON_HEADERS } from './calls.ts'
 import { reasonFor } from './groups/failure.ts'
@@ -52,7 +53,7 @@ async function send(
   given: TransactOptions,
 ): Promise<readonly Receipt[]> {
   const { done: _, idempotencyKey = drawKey(), ...options } = checked(given, OPTIONS.transact)
-  const body = JSON.stringify({ records, settle: settlementsOf(inputs) })
+  const body = stringifyJson({ records, settle: settlementsOf(inputs) })
   const headers = { ...JSON_HEADERS, 'idempotency-key': idempotencyKey }
   const request = { method: 'POST', path: '/v1/transactions', headers, body }
   return (await callJson<{ results: readonly Receipt[] }>(brokers, request, options)).results

@@ -1,5 +1,6 @@
 import type { Brokers } from './brokers.ts'
 import { call, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
+import { stringifyJson, type ParseJson } from './exact-json.ts'
 import { base64Of } from './frames.ts'
 import { checked, OPTIONS } from './known-options.ts'
 import type { CallOptions, ProduceBytesOptions, ProduceOptions, ReadOptions } from './options.ts'
@@ -73,6 +74,7 @@ export class Values {
     try {
       return await valueIn(
         await call(this.#brokers, { method: 'GET', path, headers: readHeaders(options) }, options),
+        this.#brokers.parseJson,
       )
     } catch (error) {
       if (error instanceof SynodProblem && error.code === 'key-not-found') return undefined
@@ -148,7 +150,7 @@ function bodyOf(value: NewValue): readonly [body: string | Uint8Array<ArrayBuffe
   if ('bytes' in value && value.bytes !== undefined)
     return [new Uint8Array(value.bytes), 'application/octet-stream']
   if ('text' in value && value.text !== undefined) return [value.text, 'text/plain; charset=utf-8']
-  return [JSON.stringify(forms[0]![1]), 'application/json']
+  return [stringifyJson(forms[0]![1]), 'application/json']
 }
 
 function writeHeaders({ idempotencyKey = drawKey(), ifMatch }: DeleteOptions): Record<string, string> {
@@ -160,7 +162,7 @@ function etagIn({ headers }: Response): string {
   return headers.get('etag')?.replace(/^W\//, '') ?? ''
 }
 
-async function valueIn(response: Response): Promise<LatestValue> {
+async function valueIn(response: Response, parseJson: ParseJson): Promise<LatestValue> {
   const header = (name: string): string => response.headers.get(name) ?? ''
   const bytes = new Uint8Array(await response.arrayBuffer())
   const contentType = header('content-type')
@@ -173,7 +175,7 @@ async function valueIn(response: Response): Promise<LatestValue> {
     contentType,
     bytes,
     ...(/^[^;]*[/+]json\s*(?:;|$)/i.test(contentType) && {
-      value: JSON.parse(text().trimStart()) as unknown,
+      value: parseJson(text().trimStart()),
     }),
     ...(/^text\//i.test(contentType) && { text: text() }),
   }

@@ -8,7 +8,7 @@ from .groups.loop import GroupSubscription
 from .groups.record import GroupRecord
 from .ingest import IngestResult
 from .pattern import PatternSubscription
-from .problem import NoResponse, SynodError, SynodProblem
+from .problem import InvalidValue, NoResponse, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
 from .schedules import Schedule, ScheduleReceipt, Schedules
 from .selection import Selection
@@ -26,6 +26,7 @@ __all__ = [
     "GroupRecord",
     "GroupSubscription",
     "IngestResult",
+    "InvalidValue",
     "LatestValue",
     "NewRecord",
     "NoResponse",

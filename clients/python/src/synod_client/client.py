@@ -19,13 +19,13 @@ from .ingest import Ingest, IngestResult, Source
 from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError, SynodProblem
 from .produce import Payload, Produce
-from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
+from .records import NewRecord, Page, Receipt, Record, Value, key_member, places_of, without_none
 from .schedules import ScheduleReceipt, Schedules
 from .selection import Key, Selection, selection_query
 from .session import Credit
 from .shared_requests import SharedRequests, may_share
 from .stream import lines_of, record_of
-from .subscription import BatchSubscription, Subscription
+from .subscription import BatchSubscription, OnInvalid, Subscription
 from .table import OnChange, Table
 from .transaction import transact
 from .values import Values, erase_keys
@@ -309,15 +309,19 @@ class SynodClient(GroupCalls):
         partitions: list[int] | None = None,
         selection: Selection | None = None,
         credit: Credit | None = None,
-    ) -> Subscription:
+        model: type[Value] | None = None,
+        on_invalid: OnInvalid | None = None,
+    ) -> Subscription[Value]:
         """
         Follows the topic: see Subscription. `start`: 'earliest', 'latest', '-10',
         '2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
         to resume after; takes precedence over `start`. `until`: where to end (exclusive), in the text forms of `start`.
+        `model`: a dataclass or a pydantic model, of which each `value` is then an instance. A value that does not fit raises
+        InvalidValue, or is skipped after `on_invalid` has got that error.
         """
         where = (start, cursor, partitions, selection)
         feed = Feed(self._brokers, topic, credit or Credit(), *where, until=until, can_end=True)
-        return Subscription(feed)
+        return Subscription(feed, model, on_invalid)
 
     def subscribe_batches(
         self,
@@ -330,14 +334,16 @@ class SynodClient(GroupCalls):
         selection: Selection | None = None,
         limit: int = 500,
         wait: float = 0.2,
-    ) -> BatchSubscription:
+        model: type[Value] | None = None,
+        on_invalid: OnInvalid | None = None,
+    ) -> BatchSubscription[Value]:
         """
         Like `subscribe`, but yields batches, each with the cursor to store together with its result. A batch ends at `limit`
         records, at 2 MiB of keys and values, or `wait` seconds after its first record.
         """
         where = (start, cursor, partitions, selection)
         feed = Feed(self._brokers, topic, Credit(limit), *where, until=until, can_end=True)
-        return BatchSubscription(feed, wait)
+        return BatchSubscription(feed, wait, model, on_invalid)
 
     def subscribe_pattern(
         self,

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .problem import undecodable
+from .models import parse_model
+from .problem import InvalidValue, undecodable
 from .records import Record, as_bytes, key_of
 
 SUBPROTOCOL = "synod.v1.bin"
@@ -28,9 +29,14 @@ class FrameRecord:
         """The cost in credit is the size of the key and value."""
         return len(as_bytes(key_of(self.head) or b"")) + len(self.value or b"")
 
-    def decoded(self) -> Record:
-        """Raises SynodError if Python cannot decode the record."""
+    def decoded(self, model: Any = None) -> Record:
+        """Raises SynodError if Python cannot decode the record, and InvalidValue if its value does not fit the model."""
         form = None if self.value is None else self.head.get("form", "bytes")
+        if model is not None and self.value is not None:
+            try:
+                return Record.of_head(self.head, form, parse_model(model, self.value))
+            except Exception as cause:
+                raise InvalidValue(self.head["partition"], self.head["offset"], model, cause) from cause
         try:
             return Record.of_head(self.head, form, _value_of(form, self.value or b""))
         except (ValueError, RecursionError) as cause:

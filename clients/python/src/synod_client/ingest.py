@@ -1,6 +1,5 @@
 """Repeatable loads. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants."""
 
-import json
 import re
 import zlib
 from collections import defaultdict
@@ -8,6 +7,7 @@ from collections.abc import AsyncIterable, AsyncIterator, Callable, Iterable
 from dataclasses import dataclass, field
 
 from .brokers import Brokers
+from .models import dumps
 from .problem import SynodError, SynodProblem
 from .records import NewRecord, as_bytes, key_of, receipts_of
 
@@ -61,7 +61,7 @@ class Ingest:
             by_key = hash_key(as_bytes(self._key if key is None else key)) % partition_count
             partition = members.setdefault("partition", by_key)
             batch = self._pending[partition]
-            batch.records.append(json.dumps(members, allow_nan=False).encode())
+            batch.records.append(dumps(members).encode())
             batch.size += len(batch.records[-1])
             if len(batch.records) == _BATCH_RECORDS or batch.size >= batch_bytes:
                 await self._flush(partition, batch)

@@ -96,3 +96,12 @@ def is_passing(error: SynodError) -> bool:
     if isinstance(error, SynodProblem):
         return error.retryable or error.status >= 500
     return isinstance(error, NoResponse)
+
+
+class InvalidValue(SynodError):
+    """The value of a record does not fit the `model`. The cause is the model's own error."""
+
+    def __init__(self, partition: int, offset: int, model: type, cause: Exception) -> None:
+        super().__init__(f"Record {partition}@{offset} is not a valid {model.__name__}: {cause}")
+        self.partition = partition
+        self.offset = offset

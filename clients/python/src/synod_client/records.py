@@ -1,19 +1,29 @@
 """Records, as they are sent and as they are read."""
 
 import base64
-import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Literal, Self
+from typing import TYPE_CHECKING, Any, Generic, Literal, Self
 
+from .models import dumps
 from .problem import NoResponse
 
 Form = Literal["json", "text", "bytes"]
 
+# Before Python 3.13, only type checkers know the default of a type variable.
+if TYPE_CHECKING:
+    from typing_extensions import TypeVar
+
+    Value = TypeVar("Value", default=Any)
+else:
+    from typing import TypeVar
+
+    Value = TypeVar("Value")
+
 
 @dataclass(frozen=True, slots=True)
-class Record:
+class Record(Generic[Value]):
     """A stored record."""
 
     topic: str
@@ -23,8 +33,8 @@ class Record:
     timestamp: datetime
     form: Form | None
     """None: a tombstone, which has no value."""
-    value: Any = None
-    """Parsed JSON, a str, or bytes, depending on the form."""
+    value: Value = None  # type: ignore[assignment]
+    """Parsed JSON, a str, or bytes, depending on the form. With `model`, an instance of it. None for a tombstone."""
     key: str | bytes | None = None
     """A str if it is valid UTF-8, else bytes. The same holds for header values."""
     content_type: str | None = None
@@ -76,7 +86,7 @@ class NewRecord:
 
     @classmethod
     def json(cls, value: Any, **more: Any) -> Self:
-        """Any JSON. Here and below, `more` takes `key`, `headers`, `partition`, `timestamp` and `expected_key_offset`."""
+        """Any JSON, a dataclass or a pydantic model. Here and below, `more` takes `key`, `headers`, `partition`, `timestamp` and `expected_key_offset`."""
         return cls({"value": value, **_common(**more)})
 
     @classmethod
@@ -137,7 +147,7 @@ def key_of(members: Mapping[str, Any]) -> str | bytes | None:
 
 
 def batch_body(records: Sequence[NewRecord]) -> bytes:
-    return json.dumps({"records": [record.members for record in records]}, allow_nan=False).encode()
+    return dumps({"records": [record.members for record in records]}).encode()
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,10 +203,10 @@ class Page:
 
 
 @dataclass(frozen=True, slots=True)
-class Batch:
+class Batch(Generic[Value]):
     """Consecutive records of a subscription."""
 
-    records: Sequence[Record]
+    records: Sequence[Record[Value]]
     """At least one, in order within each partition."""
     cursor: str
     """The position exactly after these records, in all partitions. Pass it as `cursor` to resume."""

@@ -1,6 +1,5 @@
 """Records that wait for their time."""
 
-import json
 import math
 import secrets
 from collections.abc import AsyncIterator, Mapping
@@ -10,6 +9,7 @@ from typing import Any, Self
 from urllib.parse import quote
 
 from .brokers import Brokers, topic_path
+from .models import dumps
 from .problem import SynodProblem
 from .records import NewRecord, without_none
 
@@ -86,7 +86,7 @@ class Schedules:
                 "content-type": "application/json",
                 "idempotency-key": idempotency_key or secrets.token_hex(16),
             },
-            content=json.dumps({**record.members, **without_none(timing)}, allow_nan=False).encode(),
+            content=dumps({**record.members, **without_none(timing)}).encode(),
             timeout=self._timeout,
         )
         return ScheduleReceipt.of_json(response.json())

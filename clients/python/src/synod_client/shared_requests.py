@@ -2,13 +2,13 @@
 
 import asyncio
 import copy
-import json
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from .brokers import Brokers, is_unclear
+from .models import dumps
 from .problem import NoResponse, SynodError, SynodProblem
 from .produce import Payload, Produce
 from .records import NewRecord, Receipt
@@ -98,7 +98,7 @@ class SharedRequests:
         give_up_at = time.monotonic() + timeout
         trace = active_trace()
         members = [with_trace(record, trace) if trace else record.members for record in records]
-        call = _Call(json.dumps(members, allow_nan=False)[1:-1].encode(), len(records))
+        call = _Call(dumps(members)[1:-1].encode(), len(records))
         only_deletes = all(_VALUES.isdisjoint(record.members) for record in records)
         kind = _Kind(topic, acks, timeout, max_tries, bool(trace), only_deletes)
         request = self._open.get(kind)

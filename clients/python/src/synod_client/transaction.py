@@ -1,6 +1,5 @@
 """Records for several topics, and the acks of their inputs, in one atomic request."""
 
-import json
 import math
 import secrets
 import time
@@ -10,6 +9,7 @@ from typing import Any
 from .brokers import Brokers
 from .groups.lease import Outcome, Uncommitted, failed, released
 from .groups.record import GroupRecord
+from .models import dumps
 from .problem import SynodError, SynodProblem, is_passing
 from .records import NewRecord, Receipt, without_none
 
@@ -38,7 +38,7 @@ async def transact(
                 "content-type": "application/json",
                 "idempotency-key": idempotency_key or secrets.token_hex(16),
             },
-            content=json.dumps(body, allow_nan=False).encode(),
+            content=dumps(body).encode(),
             timeout=timeout,
             max_tries=max_tries,
         )

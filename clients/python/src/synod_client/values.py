@@ -12,6 +12,7 @@ from typing import Any, Literal
 import httpx
 
 from .brokers import Brokers, Query, topic_path
+from .models import dumps
 from .problem import SynodError, SynodProblem
 from .produce import record_headers
 from .records import Page, Receipt, as_bytes, without_none
@@ -170,7 +171,7 @@ def _body_of(value: Any) -> tuple[bytes, str]:
         return value, "application/octet-stream"
     if isinstance(value, str):
         return value.encode(), "text/plain; charset=utf-8"
-    return json.dumps(value, allow_nan=False).encode(), "application/json"
+    return dumps(value).encode(), "application/json"
 
 
 def _write_headers(if_match: str | None, idempotency_key: str | None) -> dict[str, str]:

@@ -2,13 +2,17 @@ import { checked } from '../known-options.ts'
 import type { Reachability } from '../reachability.ts'
 import { selectionFields } from '../selection.ts'
 import { inPresentContext, inTraceOf } from '../trace.ts'
+import { errorOf, mapped, validJob, type ValidatedOutput } from '../typed.ts'
 import { Consumer, type Job } from './consumer.ts'
 import { PermanentFailure, reasonFor } from './failure.ts'
 import { failed, GIVEN_BACK, type GroupRecord } from './lease.ts'
 import type { GroupOptions, LinkOptions } from './link.ts'
 import type { Intake } from './mode.ts'
 
-export interface ConsumeOptions extends GroupOptions {
+/** A record that fails `schema` counts as failed, and the application does not get it. */
+type JobOptions<Value> = GroupOptions & ValidatedOutput<Value>
+
+export interface ConsumeOptions<Value = unknown> extends JobOptions<Value> {
   /**
    * With 'manual', call `done`, `fail` or `release` on every record before the loop ends. The loop gets further records
    * meanwhile, up to 5,000. In ordered mode, a record only counts as done once all before it in its partition are.
@@ -16,14 +20,14 @@ export interface ConsumeOptions extends GroupOptions {
   readonly ack?: 'auto' | 'manual' | undefined
 }
 
-export interface WorkOptions<Input = GroupRecord> extends GroupOptions {
+export interface WorkOptions<Input = GroupRecord, Value = unknown> extends JobOptions<Value> {
   /** The most handlers that run at once, up to 1,000. In ordered mode, at most one runs per partition. Default: 1. */
   readonly concurrency?: number | undefined
   /** Receives what a handler throws, unless it was aborted. If it throws too, the worker stops with that error. Default: a warning. */
   readonly onError?: ((error: unknown, input: Input) => void) | undefined
 }
 
-export interface ConsumeBatchesOptions extends GroupOptions {
+export interface ConsumeBatchesOptions<Value = unknown> extends JobOptions<Value> {
   /** The most records in a batch, up to 1,000. Default: 100. */
   readonly limit?: number | undefined
   /** How long a record waits for its batch to fill, up to a minute. Default: 100. */
@@ -32,7 +36,7 @@ export interface ConsumeBatchesOptions extends GroupOptions {
 
 /** At least one record. In ordered mode, they are consecutive records of one partition. */
 export type GroupBatch = readonly GroupRecord[]
-export type WorkBatchOptions = WorkOptions<GroupBatch> & ConsumeBatchesOptions
+export type WorkBatchOptions<Value = unknown> = WorkOptions<GroupBatch, Value> & ConsumeBatchesOptions<Value>
 export type Handler<Input = GroupRecord> = (input: Input) => unknown
 
 const SELECTION_OPTIONS = ['key', 'keyPrefix', 'filter'] as const
@@ -44,12 +48,13 @@ const GROUP_OPTIONS = [
   'signal',
   'stopTimeoutMs',
   'onOpen',
+  'schema',
   ...SELECTION_OPTIONS,
 ] as const
 const WORK_OPTIONS = [...GROUP_OPTIONS, 'concurrency', 'onError'] as const
 const BATCH_OPTIONS = ['limit', 'waitMs'] as const
 /** Options that the client adds to the application's own. The check for unknown options skips them. */
-const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'access'])
+const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'bigints', 'access'])
 const SINGLE: Intake = { limit: 1, waitMs: 0, isManual: false }
 
 const recordOf = ({ records }: Job): GroupRecord => records[0] as GroupRecord
@@ -59,19 +64,28 @@ export function consume(
   options: ConsumeOptions & LinkOptions,
   reachability: Reachability,
 ): AsyncGenerator<GroupRecord, void, void> {
-  return loop(options, reachability, recordOf, () => {
+  const records = loop(options, reachability, recordOf, () => {
     checkOptions(options, [...GROUP_OPTIONS, 'ack'])
     return { ...SINGLE, isManual: options.ack === 'manual' }
   })
+  const { schema } = options
+  if (schema === undefined) return records
+  return mapped(records, async (record) => (await validJob([record], schema, reachability.warn))[0])
 }
 
 export function consumeBatches(
   options: ConsumeBatchesOptions & LinkOptions,
   reachability: Reachability,
 ): AsyncGenerator<GroupBatch, void, void> {
-  return loop(options, reachability, batchOf, () => {
+  const batches = loop(options, reachability, batchOf, () => {
     checkOptions(options, [...GROUP_OPTIONS, ...BATCH_OPTIONS])
     return batchIntake(options)
+  })
+  const { schema } = options
+  if (schema === undefined) return batches
+  return mapped(batches, async (batch) => {
+    const valid = await validJob(batch, schema, reachability.warn)
+    return valid.length === 0 ? undefined : valid
   })
 }
 
@@ -82,7 +96,14 @@ export async function work(
 ): Promise<void> {
   checkOptions(options, WORK_OPTIONS)
   checkHandler(handler)
-  await pool(options, reachability, recordOf, SINGLE, (record) => inTraceOf(record, () => handler(record)))
+  const { schema } = options
+  const handleValid: Handler = async (record) => {
+    const error = await errorOf(record, schema!)
+    if (error !== undefined) throw error
+    return handler(record)
+  }
+  const handle = schema === undefined ? handler : handleValid
+  await pool(options, reachability, recordOf, SINGLE, (record) => inTraceOf(record, () => handle(record)))
 }
 
 export async function workBatch(
@@ -92,7 +113,18 @@ export async function workBatch(
 ): Promise<void> {
   checkOptions(options, [...WORK_OPTIONS, ...BATCH_OPTIONS])
   checkHandler(handler)
-  await pool(options, reachability, batchOf, batchIntake(options), handler)
+  const { schema } = options
+  const handleValid: Handler<GroupBatch> = async (batch) => {
+    const valid = await validJob(batch, schema!, reachability.warn)
+    if (valid.length > 0) await handler(valid)
+  }
+  await pool(
+    options,
+    reachability,
+    batchOf,
+    batchIntake(options),
+    schema === undefined ? handler : handleValid,
+  )
 }
 
 async function* loop<Input>(

@@ -180,7 +180,11 @@ class Consumer:
         for lease in leases:
             lease.has_begun, lease.on_abort = True, job.abort
             try:
-                job.records.append(GroupRecord.of_lease(lease, link.group, link.topic_id, self._on_outcome))
+                job.records.append(
+                    GroupRecord.of_lease(
+                        lease, link.group, link.topic_id, self._on_outcome, self.intake.model
+                    )
+                )
             except SynodError as error:
                 # Raising would let one record stop every worker of the group in turn.
                 self.warnings.failed([lease], str(error))

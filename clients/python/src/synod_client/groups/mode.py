@@ -21,6 +21,8 @@ class Intake:
     is_manual: bool = False
     """Records are handed out without waiting for the outcomes of earlier ones."""
     stop_timeout: float | None = None
+    model: Any = None
+    """The class of the values."""
 
     def __post_init__(self) -> None:
         for name, count in (("concurrency", self.concurrency), ("limit", self.limit)):

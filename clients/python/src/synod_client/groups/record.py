@@ -3,9 +3,9 @@
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field, fields
-from typing import Self
+from typing import Any, Self
 
-from ..records import Record
+from ..records import Record, Value
 from .failure import is_permanent
 from .lease import DONE, Lease, Outcome, failed, released
 
@@ -13,7 +13,7 @@ _RECORD_FIELDS = [each.name for each in fields(Record)]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupRecord(Record):
+class GroupRecord(Record[Value]):
     """
     A record that a consumer group has leased to this process. Only the first of `done`, `fail` and `release` counts.
     They do not wait for the broker, and any thread may call them.
@@ -34,10 +34,15 @@ class GroupRecord(Record):
 
     @classmethod
     def of_lease(
-        cls, lease: Lease, group: str, topic_id: str, settle: Callable[[Lease, Outcome], object]
+        cls,
+        lease: Lease,
+        group: str,
+        topic_id: str,
+        settle: Callable[[Lease, Outcome], object],
+        model: Any = None,
     ) -> Self:
         """Raises SynodError if Python cannot decode the record."""
-        record = lease.record.decoded()
+        record = lease.record.decoded(model)
         lease.group = group
         return cls(
             **{name: getattr(record, name) for name in _RECORD_FIELDS},
