@@ -3719,7 +3719,13 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The number of schedules that the topic has.
+          description: The number of schedules that the topic has, whatever the filters.
+          format: int64
+        scanned:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "With `prefix` or `keyPrefix`: how many schedules were examined for this page."
           format: int64
         problem:
           type: string
@@ -4421,6 +4427,13 @@ components:
           format: date-time
           description: When the group was last used.
           example: 2026-01-31T12:00:00.000Z
+        kafka:
+          type: string
+          enum:
+            - classic
+            - consumer
+            - offsets
+          description: "Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members."
       required:
         - name
         - topic
@@ -4631,6 +4644,13 @@ components:
           format: date-time
           description: When the group was last used.
           example: 2026-01-31T12:00:00.000Z
+        kafka:
+          type: string
+          enum:
+            - classic
+            - consumer
+            - offsets
+          description: "Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members."
         coordinator:
           type: string
           description: The broker that currently manages the group.
@@ -7193,6 +7213,15 @@ components:
       description: Apply the request only if the group still has this ETag.
       name: if-match
       in: header
+    prefix-query:
+      schema:
+        type: string
+        maxLength: 249
+        description: List only names with this prefix.
+      required: false
+      description: List only names with this prefix.
+      name: prefix
+      in: query
     maxBytes-query:
       schema:
         type: integer
@@ -7265,15 +7294,6 @@ components:
       description: Your name for the issuer.
       name: issuer
       in: path
-    prefix-query:
-      schema:
-        type: string
-        maxLength: 249
-        description: List only names with this prefix.
-      required: false
-      description: List only names with this prefix.
-      name: prefix
-      in: query
     record-headers-base64-header:
       schema:
         type: string
@@ -8577,7 +8597,7 @@ paths:
       tags:
         - schedules
       summary: List the schedules of a topic by due time
-      description: "A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
+      description: "A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -8588,8 +8608,24 @@ paths:
         - invalid-cursor
       parameters:
         - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/prefix-query"
         - $ref: "#/components/parameters/limit-query"
         - $ref: "#/components/parameters/pageToken-query"
+        - schema:
+            type: string
+            maxLength: 4096
+            description: List only those whose record has a key with this prefix. It needs the right to read.
+          required: false
+          description: List only those whose record has a key with this prefix. It needs the right to read.
+          name: keyPrefix
+          in: query
+        - schema:
+            type: boolean
+            description: "`true` lists only those with `cron`."
+          required: false
+          description: "`true` lists only those with `cron`."
+          name: recurring
+          in: query
         - schema:
             type: boolean
             description: "`true` gives each record as `encoded`, for an exact copy. It needs the right to read."

@@ -94,7 +94,10 @@ export type { TransactionRecord } from './transact.ts'
 export { InvalidValue, type AllTyped, type Issue, type Typed, type Validator } from './typed.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type BatchOptions<Value = unknown> = Omit<EachBatchOptions, 'access' | 'sockets' | 'isEndless' | 'credit'> &
+export type BatchOptions<Value = unknown> = Omit<
+  EachBatchOptions,
+  'access' | 'sockets' | 'isEndless' | 'credit'
+> &
   ValidatedRead<Value>
 export type SubscribeOptions<Value = unknown> = Omit<EachRecordOptions, 'access' | 'sockets' | 'isEndless'> &
   ValidatedRead<Value>

@@ -51,7 +51,7 @@ export interface paths {
         head?: never;
         /**
          * Change a topic’s settings or add partitions
-         * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
+         * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. A `schema` is replaced as a whole. Needs `manage:{topic}`.
          */
         patch: operations["updateTopic"];
         trace?: never;
@@ -225,7 +225,7 @@ export interface paths {
         };
         /**
          * List the schedules of a topic by due time
-         * @description A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         * @description A page may be short or empty: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["listSchedules"];
         put?: never;
@@ -1345,6 +1345,11 @@ export interface components {
                 pointer: string;
                 code: string;
                 detail: string;
+                /**
+                 * Format: int64
+                 * @description For `schema-mismatch`: the record of the request, in whose value the pointer is.
+                 */
+                index?: number;
             }[];
         } & {
             [key: string]: unknown;
@@ -1353,7 +1358,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "already-exists" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "already-exists" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "schema-mismatch" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -2942,6 +2947,10 @@ export interface components {
              * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
             maxRecordBytes: number;
+            /** @description A JSON Schema that the value of each new record must match. null: any value. */
+            schema: {
+                [key: string]: unknown;
+            } | null;
             /**
              * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
              * @enum {string}
@@ -3183,6 +3192,10 @@ export interface components {
              * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
             maxRecordBytes?: number;
+            /** @description A JSON Schema that the value of each new record must match. null: any value. */
+            schema?: {
+                [key: string]: unknown;
+            } | null;
             /**
              * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
              * @enum {string}
@@ -3510,9 +3523,14 @@ export interface components {
             nextPageToken?: string;
             /**
              * Format: int64
-             * @description The number of schedules that the topic has.
+             * @description The number of schedules that the topic has, whatever the filters.
              */
             total: number;
+            /**
+             * Format: int64
+             * @description With `prefix` or `keyPrefix`: how many schedules were examined for this page.
+             */
+            scanned?: number;
             /** @description Why schedules that are due are still waiting. */
             problem?: string;
         };
@@ -3995,6 +4013,11 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             usedAt: string;
+            /**
+             * @description Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+             * @enum {string}
+             */
+            kafka?: "classic" | "consumer" | "offsets";
         };
         GroupVerdict: {
             /**
@@ -4122,6 +4145,11 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             usedAt: string;
+            /**
+             * @description Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
+             * @enum {string}
+             */
+            kafka?: "classic" | "consumer" | "offsets";
             /**
              * @description The broker that currently manages the group.
              * @example 1
@@ -5534,7 +5562,7 @@ export interface components {
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
          *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
-         *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+         *     - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
          *     - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
          *     - 413: `record-too-large`, `batch-too-large`
@@ -5610,6 +5638,8 @@ export interface components {
         "producer-gaps-header": boolean;
         /** @description Apply the request only if the group still has this ETag. */
         "if-match-header": string;
+        /** @description List only names with this prefix. */
+        "prefix-query": string;
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
         /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
@@ -5624,8 +5654,6 @@ export interface components {
         "apiKey-path": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
-        /** @description List only names with this prefix. */
-        "prefix-query": string;
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
         "record-headers-base64-header": string;
         /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
@@ -6492,10 +6520,16 @@ export interface operations {
     listSchedules: {
         parameters: {
             query?: {
+                /** @description List only names with this prefix. */
+                prefix?: components["parameters"]["prefix-query"];
                 /** @description The maximum number of items. */
                 limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: components["parameters"]["pageToken-query"];
+                /** @description List only those whose record has a key with this prefix. It needs the right to read. */
+                keyPrefix?: string;
+                /** @description `true` lists only those with `cron`. */
+                recurring?: boolean;
                 /** @description `true` gives each record as `encoded`, for an exact copy. It needs the right to read. */
                 encoded?: boolean;
                 /** @description `true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one. */
