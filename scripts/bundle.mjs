@@ -75,7 +75,11 @@ const FOR_NODE = {
  */
 const APART = [
   { imported: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' },
-  { imported: './validator.ts', entry: 'src/api/service/schemas/validator.ts', file: 'schema-validator.js' },
+  {
+    imported: '.*/json-schema/validator.ts',
+    entry: 'src/base/json-schema/validator.ts',
+    file: 'schema-validator.js',
+  },
 ]
 const apartBuilds = APART.map(({ imported, entry = imported, file }) =>
   build({

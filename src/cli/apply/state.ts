@@ -91,13 +91,11 @@ export async function existingSchedules(
       return declared(await dataOf(api.GET(`${TOPIC}/schedules/{schedule}`, { params, parseAs: 'text' })))
     })
   const recurring = await allItems(async (query) => {
-    const params = { path: { topic }, query: { ...query, complete: true, limit: 1_000 } }
+    const params = { path: { topic }, query: { ...query, complete: true, recurring: true, limit: 1_000 } }
     const text = await dataOf(api.GET(`${TOPIC}/schedules`, { params, parseAs: 'text' }))
     const page = JSON.parse(text) as Schemas['ScheduleList']
     const sources = itemSources(memberSources(text).get('items')!)
-    const items = page.items.flatMap(({ name, cron }, index) =>
-      cron === undefined ? [] : [[name, declared(sources[index]!)] as const],
-    )
+    const items = page.items.map(({ name }, index) => [name, declared(sources[index]!)] as const)
     return { ...page, items }
   })
   return new Map(recurring)

@@ -1,7 +1,8 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
-import { TOPIC_SETTINGS } from '../../base/topic-settings.ts'
+import type { JsonObject } from '../../base/settings.ts'
+import { isCompacted, TOPIC_SETTINGS, topicSettings } from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
@@ -18,6 +19,7 @@ import type { DeclaredTopic, Section } from './schema.ts'
 import { allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
 import {
   changesBetween,
+  exactJson,
   hasRight,
   ONLY_NEW,
   settingsChange,
@@ -47,13 +49,13 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
   const hasWebhooks = entries.some(([, { webhooks }]) => webhooks !== undefined)
   const webhooks = hasWebhooks ? await allWebhooks(cluster) : []
   const deadLetterTopics = new Set<string>()
-  const cleanupOf = (name: string) => {
+  const takesDeadLetters = (name: string) => {
     deadLetterTopics.add(name)
-    return Object.hasOwn(topics, name)
-      ? (topics[name]?.config?.cleanup ?? 'delete')
-      : existing.get(name)?.config.cleanup
+    const config = Object.hasOwn(topics, name) ? (topics[name]?.config ?? {}) : existing.get(name)?.config
+    return config && !isCompacted({ cleanup: config.cleanup ?? 'delete' }) && !config.schema
   }
-  const parts = await mapConcurrently(entries, READS_AT_ONCE, async ([topic, declared, path]) => {
+  const parts = await mapConcurrently(entries, READS_AT_ONCE, async ([topic, entry, path]) => {
+    const declared = await withCheckedSchema(planning, entry, path)
     const before = existing.get(topic)
     const factor =
       before?.replicationFactor ??
@@ -78,7 +80,7 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
       declared,
       path,
       isNew: before === undefined,
-      cleanupOf,
+      takesDeadLetters,
     }
     const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
     return {
@@ -92,6 +94,20 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
     ...parts.flatMap(({ work }) => work),
     ...(planning.prune === true ? await deletions(planning, extra, deadLetterTopics) : []),
   ]
+}
+
+/** Adds a fault if a broker would refuse the topic's schema. Returns the entry with the schema as a broker stores it, without bigints. */
+async function withCheckedSchema(
+  { file }: Planning,
+  entry: DeclaredTopic,
+  path: FieldPath,
+): Promise<DeclaredTopic> {
+  if (!entry.config?.schema) return entry
+  const schema = JSON.parse(exactJson(entry.config.schema)) as JsonObject
+  const { compileNewSchema } = await import('../../base/json-schema/validator.ts')
+  const problem = topicSettings.boundsProblem({ schema }) ?? compileNewSchema(schema).problem
+  if (problem !== undefined) file.fault([...path, 'config', 'schema'], problem.detail, problem.hint)
+  return { ...entry, config: { ...entry.config, schema } }
 }
 
 /** Only a caller with `observe` can count the brokers. */

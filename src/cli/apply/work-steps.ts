@@ -3,7 +3,6 @@ import { isUtf8 } from 'node:buffer'
 import { randomUUID } from 'node:crypto'
 import type { Schemas } from 'synod-client/api'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
-import { isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
 import { permits } from '../../services/access/requirements.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import {
@@ -42,8 +41,8 @@ export interface TopicPlanning extends Planning {
   readonly declared: DeclaredTopic
   readonly path: FieldPath
   readonly isNew: boolean
-  /** The `cleanup` that a dead-letter topic will have. Undefined if there will be no such topic. */
-  readonly cleanupOf: (topic: string) => TopicConfig['cleanup'] | undefined
+  /** Whether a topic will be fit for dead letters. Undefined if there will be no such topic. */
+  readonly takesDeadLetters: (topic: string) => boolean | undefined
 }
 
 const GROUP = '/v1/topics/{topic}/groups/{group}'
@@ -130,14 +129,14 @@ function groupChange(
   if (problem !== undefined) file.fault([...path, 'config', problem.field], problem.detail, problem.hint)
   const target = spec.config?.deadLetterTopic
   if (typeof target !== 'string') return change
-  const [at, cleanup] = [[...path, 'config', 'deadLetterTopic'], planning.cleanupOf(target)]
+  const [at, isFit] = [[...path, 'config', 'deadLetterTopic'], planning.takesDeadLetters(target)]
   if (change.config.deadLetterTopic === undefined) return change
-  if (cleanup === undefined) file.fault(at, `There is no topic ${target}.`, 'Add it below topics.')
-  else if (isCompacted({ cleanup }) || target === topic)
+  if (isFit === undefined) file.fault(at, `There is no topic ${target}.`, 'Add it below topics.')
+  else if (!isFit || target === topic)
     file.fault(
       at,
       `${target} cannot take these dead letters.`,
-      'Choose another topic, which is not compacted.',
+      'Choose another topic, which has neither compaction nor a schema.',
     )
   hasRight(planning, at, 'read', { topic })
   hasRight(planning, at, 'produce', { topic: target })

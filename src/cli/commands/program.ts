@@ -102,7 +102,7 @@ const COMMANDS: Readonly<
   },
   kubernetes: {
     summary: 'the steps that the Helm chart runs in its pods',
-    load: async () => (await import('./kubernetes.ts')).addKubernetes,
+    load: async () => (await light()).addKubernetes,
   },
   completion: {
     summary: 'print a shell completion script',

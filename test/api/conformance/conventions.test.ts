@@ -99,7 +99,7 @@ test('commands use the same verbs, and their options the same units @long', asyn
 
 test('operations use the same verbs, and call a credential an API key', () => {
   for (const { route } of ENDPOINTS) {
-    const { method, operationId, path, summary = '' } = route
+    const { method, operationId, path, summary } = route
     assert.equal(operationId.startsWith('update'), method === 'patch', operationId)
     if (/api-keys|owners|tokens|login/.test(path)) assert.doesNotMatch(summary, /(?<!API )\bkeys?\b/)
     assert.doesNotMatch(path, /^\/v1\/topics\/\{topic\}\/(?:groups|webhooks)$/)

@@ -78,6 +78,7 @@ topics:
       long: { cron: '@yearly', value: { id: 12345678901234567891 } }
       json: { cron: '@yearly', text: '{"a": 1}', contentType: application/json }
       bytes: { cron: '@yearly', base64: aGk=, keyBase64: aGk=, headersBase64: { a: aGk= }, contentType: text/plain }
+  typed: { config: { schema: { properties: { id: { maximum: 9223372036854775807 } } } } }
 issuers:
   backend:
     kind: jwt
@@ -89,7 +90,7 @@ issuers:
 apiKeys:
   anonymous: { grants: ['read:odd'] }`
     const { limits } = await get('api-keys/anonymous')
-    assert.equal((await stepsOf(text)).length, 7)
+    assert.equal((await stepsOf(text)).length, 8)
     assert.deepEqual(await stepsOf(text), [])
     assert.match((await api.get('/v1/topics/odd/schedules/long')).text, /12345678901234567891/)
     assert.deepEqual((await get('api-keys/anonymous')).limits, limits)
@@ -131,6 +132,13 @@ apiKeys:
       '11:53: The variable UNSET is not set.',
       "13:16: The cron expression '0 9 * *' does not have five fields.",
       '15:10: This would take admin away from the API key that you are using.',
+    ])
+    const typed = `topics:
+  bad: { config: { schema: { $ref: '#/nowhere' } } }
+  fresh: { groups: { a: { config: { deadLetterTopic: bad } } } }`
+    assert.deepEqual(await faultsOf(typed), [
+      "2:20: The schema is refused, because the $ref '#/nowhere' is not in the schema.",
+      '3:37: bad cannot take these dead letters.',
     ])
     assert.deepEqual(await faultsOf('topics:\n  a:\n  a:\n'), ['3:3: Map keys must be unique.'])
     assert.deepEqual(await faultsOf('topics:\n  orders:\napiKeys:', { SYNOD_API_KEY: shopKey }), [

@@ -9,8 +9,8 @@ import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts
 import type { Topic } from '../../../base/topic.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
-import type * as Library from './validator.ts'
-import type { Compiled, Mismatch, Verdict } from './validator.ts'
+import type * as Library from '../../../base/json-schema/validator.ts'
+import type { Compiled, Mismatch, Verdict } from '../../../base/json-schema/validator.ts'
 
 type Schema = NonNullable<TopicConfig['schema']>
 
@@ -54,7 +54,7 @@ let cachedPartCount = 0
 
 /** A broker loads the library only when it first meets a schema. */
 export function loadValidator() {
-  return (loading ??= import('./validator.ts'))
+  return (loading ??= import('../../../base/json-schema/validator.ts'))
 }
 
 /** Call it before settings are proposed, because replicas store any object as a schema. Errors: 'invalid-config', 'overloaded'. */
@@ -62,23 +62,12 @@ export async function checkNewSchema(caller: Caller, { schema }: Partial<TopicCo
   if (schema === undefined || schema === null) return
   const problem = topicSettings.boundsProblem({ schema })
   if (problem !== undefined) throw configError({ ...problem, detail: 'The schema is too large.' })
-  const { compileSchema, specificationFault } = await loadValidator()
-  // Check what the replicas will store: JSON turns a number such as 1e999 into null.
-  const stored = JSON.parse(JSON.stringify(schema)) as Schema
-  const fault = await inTurn(caller, (pay) => {
+  const { compileNewSchema } = await loadValidator()
+  const compiled = await inTurn(caller, (pay) => {
     pay(COST_PER_TURN)
-    const fault = specificationFault(stored)
-    if (fault !== undefined) return fault
-    const compiled = compileSchema(stored)
-    payForCompiling(caller, compiled, pay)
-    return 'fault' in compiled ? compiled.fault : undefined
+    return payForCompiling(caller, compileNewSchema(schema), pay)
   })
-  if (fault !== undefined)
-    throw configError({
-      field: 'schema',
-      detail: `The schema is refused, because ${fault}.`,
-      hint: 'Send a JSON Schema of draft 2020-12. /docs/schemas lists what is not supported.',
-    })
+  if (compiled.problem !== undefined) throw configError(compiled.problem)
 }
 
 /**
@@ -133,7 +122,11 @@ function inTurn<Result>(
   })
 }
 
-function payForCompiling({ meter }: Caller, compiled: Compiled, pay: (cost: number) => void): Compiled {
+function payForCompiling<Result extends Pick<Compiled, 'partCount'>>(
+  { meter }: Caller,
+  compiled: Result,
+  pay: (cost: number) => void,
+): Result {
   pay((PARTS_PER_SCHEMA + compiled.partCount) * STEPS_PER_PART)
   meter.pay('requestsPerSecond', Math.floor(compiled.partCount / PARTS_PER_REQUEST))
   return compiled

@@ -1,7 +1,7 @@
 // The regular expressions of JSON Schema. The runtime's `RegExp` can backtrack for hours, and nothing interrupts it. RE2 lacks the
 // lookaheads that zod and pydantic write. So this matcher backtracks too, but counts its steps.
 import regjsparser, { type AstNode, type CharacterClassBody, type RootNode } from 'regjsparser'
-import { TooManySteps, type FilterSteps } from '../../../base/filter/steps.ts'
+import { TooManySteps, type FilterSteps } from '../filter/steps.ts'
 
 const FEATURES = { lookbehind: true, namedGroups: true, unicodePropertyEscape: true } as const
 type Node = RootNode<typeof FEATURES>

@@ -1,8 +1,9 @@
 // Compiles a JSON Schema with ajv, and adds what ajv lacks for hostile input: limits on the compiler's work, and a count of steps in
 // the code that it generates. The build makes one file of this module, so it must share no state with others.
 import { _, Ajv2020, MissingRefError, type ErrorObject, type KeywordCxt, type Name } from 'ajv/dist/2020.js'
-import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
-import { isJsonObject } from '../../../base/json.ts'
+import { FilterSteps, TooManySteps } from '../filter/steps.ts'
+import { isJsonObject } from '../json.ts'
+import type { ConfigProblem, JsonObject } from '../settings.ts'
 import { compilePattern } from './pattern.ts'
 
 const DRAFT = 'https://json-schema.org/draft/2020-12/schema'
@@ -46,8 +47,26 @@ export type Compiled = Validator | { readonly partCount: number; readonly fault:
 const OPTIONS = { strict: false, logger: false, validateFormats: false, code: { optimize: false } } as const
 let metaChecker: Ajv2020 | undefined
 
+/** Says why a topic cannot get this schema, if so, and how many parts were compiled to find out. */
+export function compileNewSchema(given: JsonObject): {
+  readonly partCount: number
+  readonly problem?: ConfigProblem
+} {
+  // Check what the replicas will store: JSON turns a number such as 1e999 into null.
+  const schema = JSON.parse(JSON.stringify(given)) as JsonObject
+  const fault = specificationFault(schema)
+  const compiled = fault === undefined ? compileSchema(schema) : { partCount: 0, fault }
+  const { partCount } = compiled
+  if (!('fault' in compiled)) return { partCount }
+  const hint = 'Use a JSON Schema of draft 2020-12. /docs/schemas lists what is not supported.'
+  return {
+    partCount,
+    problem: { field: 'schema', detail: `The schema is refused, because ${compiled.fault}.`, hint },
+  }
+}
+
 /** Checks a new schema against the specification. `compileSchema` relies on that only for its messages. */
-export function specificationFault(schema: Readonly<Record<string, unknown>>): string | undefined {
+export function specificationFault(schema: JsonObject): string | undefined {
   const { $schema = DRAFT } = schema
   if ($schema !== DRAFT && $schema !== `${DRAFT}#`) return `its $schema is not ${DRAFT}`
   metaChecker ??= new Ajv2020(OPTIONS)
@@ -57,7 +76,7 @@ export function specificationFault(schema: Readonly<Record<string, unknown>>): s
 }
 
 /** Never throws. */
-export function compileSchema(schema: Readonly<Record<string, unknown>>): Compiled {
+export function compileSchema(schema: JsonObject): Compiled {
   const compiler = new Compiler()
   try {
     const check = compiler.compile(schema)
@@ -134,7 +153,7 @@ class Compiler {
   /** For each `anyOf` and `oneOf`, the variable that holds the error of its closest alternative. */
   readonly #closest = new Map<object, Name>()
 
-  compile(schema: Readonly<Record<string, unknown>>): Validator['check'] {
+  compile(schema: JsonObject): Validator['check'] {
     if (schema['$async'] !== undefined) throw new Error('$async is not supported')
     const validate = this.#newAjv(JSON.stringify(schema)).compile(schema)
     this.#closest.clear()
