@@ -30,7 +30,7 @@ export interface Mismatch {
   readonly detail: string
 }
 
-export interface Verdict {
+export interface CheckResult {
   readonly mismatch: Mismatch | undefined
   readonly stepCount: number
 }
@@ -38,7 +38,7 @@ export interface Verdict {
 export interface Validator {
   readonly partCount: number
   /** The mismatch has the code `cost` if the check needs more than `stepsMax`. */
-  check(value: unknown, stepsMax: number): Verdict
+  check(value: unknown, stepsMax: number): CheckResult
 }
 
 /** `fault` says why a schema is refused, as the end of a sentence. */

@@ -10,7 +10,7 @@ import type { Topic } from '../../../base/topic.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import type * as Library from '../../../base/json-schema/validator.ts'
-import type { Compiled, Mismatch, Verdict } from '../../../base/json-schema/validator.ts'
+import type { Compiled, Mismatch, CheckResult } from '../../../base/json-schema/validator.ts'
 
 type Schema = NonNullable<TopicConfig['schema']>
 
@@ -152,7 +152,7 @@ function remember(schema: Schema, compiled: Compiled): Compiled {
   return compiled
 }
 
-function verdictOn({ form, value }: Pick<RecordDraft, 'form' | 'value'>, compiled: Compiled): Verdict {
+function verdictOn({ form, value }: Pick<RecordDraft, 'form' | 'value'>, compiled: Compiled): CheckResult {
   const failed = (code: string, detail: string) => ({ mismatch: { pointer: '', code, detail }, stepCount: 0 })
   if (form === 'tombstone') return { mismatch: undefined, stepCount: 0 }
   if ('fault' in compiled) return failed('schema', `cannot be checked, because ${compiled.fault}`)

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
+import { describeSetting } from '../../../base/settings.ts'
 import { pages, type Schemas } from 'synod-client/api'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
 import { checkedSegment, createOnly, getGroup, groupPath, type NamedGroup } from '../../client/calls.ts'

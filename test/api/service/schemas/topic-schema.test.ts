@@ -183,6 +183,14 @@ test('a topic with a schema @long', async (t) => {
     },
   )
 
+  await t.test('gets it from `synod apply`, which then finds nothing to change', async (t) => {
+    const file = `${tempDir(t)}/synod.yaml`
+    writeFileSync(file, JSON.stringify({ topics: { applied: { config: { schema } } } }))
+    await run(`apply -f ${file}`)
+    assert.deepEqual(ports.topics.known('applied')!.config.schema, schema)
+    assert.doesNotMatch(await run(`apply -f ${file} --dry-run`), /applied/)
+  })
+
   await t.test('refuses a bad schema before it is replicated, and survives a stored one', async () => {
     for (const bad of [{ type: 'text' }, { $ref: '#/none' }, { description: 'x'.repeat(33_000) }]) {
       assert.equal((await send('PUT', 'topics/bad', { config: { schema: bad } })).code, 'invalid-config')
