@@ -173,6 +173,8 @@ describe('the house', () => {
             'src/cli/backup/format.ts',
             // Only a backup in S3 needs Amazon's SDK.
             'src/cli/backup/stores/s3-store.ts',
+            // Most clusters start without a synod.yaml.
+            'src/cli/commands/dev.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',

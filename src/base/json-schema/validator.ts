@@ -86,6 +86,11 @@ export function compileSchema(schema: JsonObject): Compiled {
   }
 }
 
+/** Whether a text matches a pattern of JSON Schema. Throws an Error if the pattern is invalid or not supported. */
+export function fitsPattern(source: string, text: string): boolean {
+  return compilePattern(source, () => {})(text, new FilterSteps())
+}
+
 function faultOf(error: unknown): string {
   if (error instanceof MissingRefError) return `the $ref '${cut(error.missingRef)}' is not in the schema`
   if (error instanceof RangeError) return 'it is nested too deeply, or a $ref leads only to itself'

@@ -7,10 +7,10 @@ import { ruleProblem } from '../../services/access/rule-check.ts'
 import { listApiKeys } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { ownedText, ownedWorkOf } from '../client/owned-work.ts'
-import type { FieldPath } from './file.ts'
+import type { EntryPath } from './file.ts'
 import type { DeclaredKey, Section } from './schema.ts'
 import { areAlike, existingIssuers, isExpired } from './state.ts'
-import { changesBetween, hasRight, ONLY_NEW, type PlannedStep, type Planning } from './step.ts'
+import { fieldChanges, hasRight, ONLY_NEW, type PlannedStep, type Planning } from './step.ts'
 
 type IssuerBody = Schemas['IssuerSpec']
 
@@ -25,7 +25,7 @@ export async function issuerSteps(planning: Planning, issuers: Section<IssuerBod
     const before = existing.get(name)
     const wanted = asStored(body, before)
     checkIssuer(planning, path, wanted)
-    const changes = before === undefined ? changesBetween({}, body) : changesBetween(before, wanted)
+    const changes = before === undefined ? fieldChanges({}, body) : fieldChanges(before, wanted)
     if (changes.length === 0) return []
     const request = { params: { path: { issuer: name } }, headers: before ? {} : ONLY_NEW, body }
     const action = before === undefined ? 'create' : 'change'
@@ -65,7 +65,7 @@ function asStored(body: IssuerBody, before: IssuerBody | undefined): IssuerBody 
   return { ...body, rules, blocked, algorithms, ...filled } as IssuerBody
 }
 
-function checkIssuer({ file }: Planning, path: FieldPath, issuer: IssuerBody): void {
+function checkIssuer({ file }: Planning, path: EntryPath, issuer: IssuerBody): void {
   if (issuer.kind === 'jwt' && (issuer.issuer === undefined || issuer.audience === undefined))
     file.fault(
       path,
@@ -129,7 +129,7 @@ function keyCreation(
   { showSecrets, notes, file }: Planning,
   name: string,
   declared: DeclaredKey,
-  path: FieldPath,
+  path: EntryPath,
 ): PlannedStep[] {
   if (Date.parse(declared.expiresAt ?? '') <= Date.now())
     file.fault(
@@ -145,11 +145,11 @@ function keyCreation(
   }
   const run: PlannedStep['run'] = ({ api }) =>
     dataOf(api.POST('/v1/api-keys', { body: { name, ...declared } }))
-  return [{ action: 'create', kind: 'api-key', name, path, changes: changesBetween({}, declared), run }]
+  return [{ action: 'create', kind: 'api-key', name, path, changes: fieldChanges({}, declared), run }]
 }
 
 /** A key keeps its expiry if the file has none, so that a temporary key never becomes a lasting one by omission. */
-function keyChange(key: Schemas['ApiKey'], entry: DeclaredKey, path: FieldPath): PlannedStep[] {
+function keyChange(key: Schemas['ApiKey'], entry: DeclaredKey, path: EntryPath): PlannedStep[] {
   // A cluster begins with limits for anonymous callers, which protect it.
   const declared = key.id === ANONYMOUS ? { ...entry, limits: { ...key.limits, ...entry.limits } } : entry
   const compared = ({ grants, limits, expiresAt = key.expiresAt }: DeclaredKey) => ({
@@ -157,7 +157,7 @@ function keyChange(key: Schemas['ApiKey'], entry: DeclaredKey, path: FieldPath):
     limits: limits ?? {},
     expiresAt,
   })
-  const changes = changesBetween(compared(key), compared(declared))
+  const changes = fieldChanges(compared(key), compared(declared))
   if (changes.length === 0) return []
   const removed = Object.fromEntries(Object.keys(key.limits).map((name) => [name, null]))
   const request = {

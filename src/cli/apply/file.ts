@@ -3,6 +3,7 @@ import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type Docume
 import { unknownNameHint, unknownWordHint } from '../../base/did-you-mean.ts'
 import { plural } from '../../base/display/words.ts'
 import { messageOf, SynodError } from '../../base/errors.ts'
+import { fitsPattern } from '../../base/json-schema/validator.ts'
 import { isJsonObject } from '../../base/json.ts'
 import { parseAmount, unitOf } from '../../base/sizes.ts'
 import { A_DURATION } from '../../base/time/duration.ts'
@@ -12,10 +13,10 @@ import { readNamedFile, variable } from '../client/credentials.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { VARIABLE, type Declaration, type Section, type Shape } from './schema.ts'
 
-export type FieldPath = readonly (string | number)[]
+export type EntryPath = readonly (string | number)[]
 
 interface Fault {
-  readonly path: FieldPath
+  readonly path: EntryPath
   readonly offset: number
   readonly detail: string
   readonly hint: string
@@ -73,8 +74,8 @@ export class DeclarationFile {
   }
 
   /** The entries of a section that have no fault of their own. */
-  entries<Item>(path: FieldPath, section: Section<Item> | undefined): [string, Item, FieldPath][] {
-    return Object.entries(section ?? {}).flatMap(([name, item]): [string, Item, FieldPath][] => {
+  entries<Item>(path: EntryPath, section: Section<Item> | undefined): [string, Item, EntryPath][] {
+    return Object.entries(section ?? {}).flatMap(([name, item]): [string, Item, EntryPath][] => {
       const at = [...path, name]
       const isFaulty = this.#faults.some(
         (fault) =>
@@ -85,12 +86,12 @@ export class DeclarationFile {
     })
   }
 
-  fault(path: FieldPath, detail: string, hint: string): void {
+  fault(path: EntryPath, detail: string, hint: string): void {
     this.#faults.push({ path, offset: this.#offsetOf(path), detail, hint })
   }
 
   /** Runs a check of the brokers, and keeps its error as a fault. */
-  attempt<Result>(path: FieldPath, check: () => Result): Result | undefined {
+  attempt<Result>(path: EntryPath, check: () => Result): Result | undefined {
     try {
       return check()
     } catch (error) {
@@ -101,7 +102,7 @@ export class DeclarationFile {
   }
 
   /** Replaces each `${NAME}` with that variable. */
-  expand(path: FieldPath, text: string): string {
+  expand(path: EntryPath, text: string): string {
     return text.replaceAll(VARIABLE, (_, name: string) => {
       if (variable(name) === undefined)
         this.fault(path, `The variable ${name} is not set.`, 'Set it in the environment of this command.')
@@ -110,7 +111,7 @@ export class DeclarationFile {
   }
 
   /** Such as `synod.yaml:3:5`. For a field that the file lacks, it is the place of its parent. */
-  placeOf(path: FieldPath): string {
+  placeOf(path: EntryPath): string {
     return this.#placeAt(this.#offsetOf(path))
   }
 
@@ -129,7 +130,7 @@ export class DeclarationFile {
     return `${this.name}:${line}:${col}`
   }
 
-  #offsetOf(path: FieldPath): number {
+  #offsetOf(path: EntryPath): number {
     let [node, offset]: [unknown, number] = [this.#document.contents, 0]
     for (const part of path) {
       const pair = isMap(node)
@@ -143,7 +144,7 @@ export class DeclarationFile {
   }
 
   /** Checks a value against its shape, and returns it as the API takes it. Undefined if it is invalid. */
-  #checked(given: unknown, shape: Shape, path: FieldPath): unknown {
+  #checked(given: unknown, shape: Shape, path: EntryPath): unknown {
     const name = path.findLast((part) => typeof part === 'string') ?? 'The file'
     const value = converted(given, shape, name)
     if (!fits(value, shape)) {
@@ -187,7 +188,7 @@ function fits(value: unknown, shape: Shape): boolean {
   if (typeof value === 'number') return value >= minimum && value <= maximum
   if (typeof value !== 'string') return !Array.isArray(value) || value.length <= (shape.maxItems ?? Infinity)
   if (shape.format === 'date-time') return parseTimestamp(value) !== undefined
-  return value.length <= maxLength && new RegExp(pattern).test(value)
+  return value.length <= maxLength && fitsPattern(pattern, value)
 }
 
 function expectation(value: unknown, shape: Shape, name: string): string {

@@ -7,7 +7,7 @@ import { missingGrants, type Requirement, type Target } from '../../services/acc
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { outColors } from '../process/output.ts'
 import { printable } from '../process/text.ts'
-import type { DeclarationFile, FieldPath } from './file.ts'
+import type { DeclarationFile, EntryPath } from './file.ts'
 import type { Section } from './schema.ts'
 
 export interface FieldChange {
@@ -26,7 +26,7 @@ export interface PlannedStep {
   readonly changes?: readonly FieldChange[]
   /** What the step destroys, in sentences. A step that has this field needs --yes. */
   readonly losses?: readonly string[]
-  readonly path: FieldPath
+  readonly path: EntryPath
   /** Resolves with the body of the response. */
   readonly run: (cluster: ClusterClient) => Promise<unknown>
 }
@@ -53,7 +53,7 @@ const SIGNS = { create: ['+', 'green'], change: ['~', 'yellow'], delete: ['-', '
 const VALUE_LENGTH_MAX = 200
 
 /** Whether the caller has a right. If not, that is a fault at `path`. */
-export function hasRight({ caller, file }: Planning, path: FieldPath, need: Requirement, target?: Target) {
+export function hasRight({ caller, file }: Planning, path: EntryPath, need: Requirement, target?: Target) {
   const missing = missingGrants(caller.grants, need, target)
   if (missing.length > 0)
     file.fault(
@@ -65,14 +65,14 @@ export function hasRight({ caller, file }: Planning, path: FieldPath, need: Requ
 }
 
 /** The fields in which two objects differ. Nested objects are compared field by field, and so are lists of them. */
-export function changesBetween(before: object, after: object, prefix = ''): FieldChange[] {
+export function fieldChanges(before: object, after: object, prefix = ''): FieldChange[] {
   const [old, wanted] = [new Map<string, unknown>(Object.entries(before)), new Map(Object.entries(after))]
   const hasFields = (value: unknown) =>
     value === undefined || isJsonObject(value) || (Array.isArray(value) && value.some(isJsonObject))
   return [...new Set([...wanted.keys(), ...old.keys()])].flatMap((name) => {
     const [field, from, to] = [prefix + name, old.get(name), wanted.get(name) as unknown]
     if (isDeepStrictEqual(from, to)) return []
-    const inner = hasFields(from) && hasFields(to) ? changesBetween(from ?? {}, to ?? {}, `${field}.`) : []
+    const inner = hasFields(from) && hasFields(to) ? fieldChanges(from ?? {}, to ?? {}, `${field}.`) : []
     return inner.length > 0 ? inner : [{ field, from, to }]
   })
 }
@@ -90,7 +90,7 @@ export function settingsChange<Config extends object>(
   )
   const config = Object.fromEntries(differing)
   const before = Object.fromEntries(differing.map(([name]) => [name, actual[name]]))
-  return { config: config as Config, changes: changesBetween(before, config, 'config.') }
+  return { config: config as Config, changes: fieldChanges(before, config, 'config.') }
 }
 
 /** Like `JSON.stringify`, but it writes a bigint as a number. */

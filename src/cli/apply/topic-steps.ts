@@ -1,6 +1,7 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
+import { compileNewSchema } from '../../base/json-schema/validator.ts'
 import type { JsonObject } from '../../base/settings.ts'
 import { isCompacted, TOPIC_SETTINGS, topicSettings } from '../../base/topic-settings.ts'
 import {
@@ -14,11 +15,11 @@ import { readCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { topicChangeLosses, topicDeletionLosses } from '../client/deletions.ts'
 import { namesText } from '../process/text.ts'
-import type { FieldPath } from './file.ts'
+import type { EntryPath } from './file.ts'
 import type { DeclaredTopic, Section } from './schema.ts'
 import { allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
 import {
-  changesBetween,
+  fieldChanges,
   exactJson,
   hasRight,
   ONLY_NEW,
@@ -55,7 +56,7 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
     return config && !isCompacted({ cleanup: config.cleanup ?? 'delete' }) && !config.schema
   }
   const parts = await mapConcurrently(entries, READS_AT_ONCE, async ([topic, entry, path]) => {
-    const declared = await withCheckedSchema(planning, entry, path)
+    const declared = withCheckedSchema(planning, entry, path)
     const before = existing.get(topic)
     const factor =
       before?.replicationFactor ??
@@ -97,14 +98,9 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
 }
 
 /** Adds a fault if a broker would refuse the topic's schema. Returns the entry with the schema as a broker stores it, without bigints. */
-async function withCheckedSchema(
-  { file }: Planning,
-  entry: DeclaredTopic,
-  path: FieldPath,
-): Promise<DeclaredTopic> {
+function withCheckedSchema({ file }: Planning, entry: DeclaredTopic, path: EntryPath): DeclaredTopic {
   if (!entry.config?.schema) return entry
   const schema = JSON.parse(exactJson(entry.config.schema)) as JsonObject
-  const { compileNewSchema } = await import('../../base/json-schema/validator.ts')
   const problem = topicSettings.boundsProblem({ schema }) ?? compileNewSchema(schema).problem
   if (problem !== undefined) file.fault([...path, 'config', 'schema'], problem.detail, problem.hint)
   return { ...entry, config: { ...entry.config, schema } }
@@ -115,7 +111,7 @@ async function brokerCount({ caller, cluster }: Planning): Promise<number | unde
   return permits(caller.grants, 'observe') ? (await readCluster(cluster)).brokers.length : undefined
 }
 
-function creation(topic: string, declared: DeclaredTopic, path: FieldPath): PlannedStep {
+function creation(topic: string, declared: DeclaredTopic, path: EntryPath): PlannedStep {
   const { partitions, replicationFactor, config } = declared
   const body = given({ partitions, replicationFactor, config })
   return {
@@ -123,7 +119,7 @@ function creation(topic: string, declared: DeclaredTopic, path: FieldPath): Plan
     kind: 'topic',
     name: topic,
     path,
-    changes: changesBetween({}, body),
+    changes: fieldChanges({}, body),
     run: ({ api }) => dataOf(api.PUT(TOPIC, { params: { path: { topic } }, headers: ONLY_NEW, body })),
   }
 }
@@ -132,7 +128,7 @@ async function change(
   { cluster, file }: Planning,
   before: Schemas['TopicSummary'],
   declared: DeclaredTopic,
-  path: FieldPath,
+  path: EntryPath,
 ): Promise<PlannedStep[]> {
   const { name: topic, partitionCount } = before
   const { partitions = partitionCount, replicationFactor } = declared
@@ -146,7 +142,7 @@ async function change(
     file.fault([...path, ...(field in config ? ['config'] : []), field], detail, hint)
     return []
   }
-  const growth = changesBetween({ partitions: partitionCount }, { partitions })
+  const growth = fieldChanges({ partitions: partitionCount }, { partitions })
   if (changes.length + growth.length === 0) return []
   const { losses } = await topicChangeLosses(cluster, topic, config)
   const body = { config, ...(growth.length > 0 && { partitions }) }

@@ -15,7 +15,7 @@ import { isReceiverUrl, WEBHOOK_SECRET } from '../../services/metadata/port/webh
 import { nextTurn } from '../../services/schedules/port/cron.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { unfinishedText } from '../client/deletions.ts'
-import type { FieldPath } from './file.ts'
+import type { EntryPath } from './file.ts'
 import type { DeclaredSchedule, DeclaredTopic, Section } from './schema.ts'
 import {
   existingGroups,
@@ -27,7 +27,7 @@ import {
   type ExistingGroup,
 } from './state.ts'
 import {
-  changesBetween,
+  fieldChanges,
   exactJson,
   hasRight,
   ONLY_NEW,
@@ -39,7 +39,7 @@ import {
 export interface TopicPlanning extends Planning {
   readonly topic: string
   readonly declared: DeclaredTopic
-  readonly path: FieldPath
+  readonly path: EntryPath
   readonly isNew: boolean
   /** Whether a topic will be fit for dead letters. Undefined if there will be no such topic. */
   readonly takesDeadLetters: (topic: string) => boolean | undefined
@@ -74,7 +74,7 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
       if (spec.selection !== undefined) hasRight(planning, path, 'read', { topic })
       const run: PlannedStep['run'] = ({ api }) =>
         dataOf(api.PUT(GROUP, { params, headers: ONLY_NEW, body: spec }))
-      return [{ ...step, action: 'create', changes: changesBetween({}, spec), run }]
+      return [{ ...step, action: 'create', changes: fieldChanges({}, spec), run }]
     }
     if (changes.length === 0) return []
     const copiesLetters = typeof spec.config?.deadLetterTopic === 'string'
@@ -106,7 +106,7 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
 /** Checks the group of a worker or a webhook as a broker would, and returns the settings that must change. */
 function groupChange(
   planning: TopicPlanning,
-  path: FieldPath,
+  path: EntryPath,
   spec: ExistingGroup,
   before: ExistingGroup | undefined,
   defaults: GroupConfig,
@@ -173,7 +173,7 @@ export async function webhookSteps(
       ...(url === before?.url
         ? []
         : [{ field: 'url', from: before && `${new URL(before.url).origin}/…`, to: spec.url }]),
-      ...changesBetween({ headers: before?.headerNames.toSorted() ?? [] }, { headers: headerNames }),
+      ...fieldChanges({ headers: before?.headerNames.toSorted() ?? [] }, { headers: headerNames }),
     ]
     const hasSecrets = headerNames.length > 0 || spec.secret !== undefined
     if (hasSecrets && before !== undefined && planning.resendSecrets === true)
@@ -212,7 +212,7 @@ export async function webhookSteps(
   return steps
 }
 
-function secretsOf({ file }: Planning, path: FieldPath, spec: Schemas['WebhookSpec']) {
+function secretsOf({ file }: Planning, path: EntryPath, spec: Schemas['WebhookSpec']) {
   const headers = Object.entries(spec.headers ?? {}).map(
     ([name, text]) => [name, file.expand([...path, 'headers', name], text)] as const,
   )
@@ -243,7 +243,7 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
     const valueCount = ['value', 'text', 'base64'].filter((field) => field in spec).length
     if (valueCount > 1 || (valueCount === 0 && (spec.key ?? spec.keyBase64) === undefined))
       file.fault(path, `${name} needs one record.`, 'Give it one of value, text and base64.')
-    const changes = before === undefined ? changesBetween({}, spec) : changesBetween(before, wanted)
+    const changes = before === undefined ? fieldChanges({}, spec) : fieldChanges(before, wanted)
     if (changes.length === 0) return []
     const headers = { 'idempotency-key': randomUUID(), ...(before === undefined && ONLY_NEW) }
     const request = { params: paramsOf(name), headers, body: {}, bodySerializer: () => exactJson(spec) }

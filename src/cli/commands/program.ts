@@ -87,7 +87,10 @@ const COMMANDS: Readonly<
     summary: 'list and abort open transactions',
     load: async () => (await light()).addTransaction,
   },
-  tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
+  tail: {
+    summary: 'print records as they arrive',
+    load: async () => (await import('./records/tail.ts')).addTail,
+  },
   value: {
     summary: 'get, set, delete and list the latest values of record keys',
     load: async () => (await light()).addValue,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
-import { produce } from '../../../src/cli/commands/produce.ts'
+import { produce } from '../../../src/cli/commands/records/produce.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { collectOutput } from '../run-command.ts'

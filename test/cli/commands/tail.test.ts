@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { postBatch } from '../../../src/cli/client/calls.ts'
-import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
+import { tail, type TailOptions } from '../../../src/cli/commands/records/tail.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'

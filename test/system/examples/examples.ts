@@ -24,10 +24,13 @@ const FILTERS: Partial<typeof OUTPUTS> = {
   later: ' | tail -n 2',
   traced: ` | awk '{ print } !seen[$NF]++ { count++ } END { print "traces: " count }'`,
 }
-const CURL_OUTPUTS: Partial<typeof OUTPUTS> = {
-  producer: '{…"offset":0…}\n{…"offset":1…}',
-  subscriber: '{…"value":{"amount":12}}\n{…"value":{"amount":30}}',
-  worker: 'billed {"amount":12}\nbilled {"amount":30}',
+const OWN_OUTPUTS: Partial<Record<Language, Partial<typeof OUTPUTS>>> = {
+  typescript: { ...OUTPUTS, subscriber: '…ada { amount: 12 }\nada { amount: 30 }…' },
+  curl: {
+    producer: '{…"offset":0…}\n{…"offset":1…}',
+    subscriber: '{…"value":{"amount":12}}\n{…"value":{"amount":30}}',
+    worker: 'billed {"amount":12}\nbilled {"amount":30}',
+  },
 }
 
 /** The command that runs a source file in the current folder, with the client of this checkout. */
@@ -59,7 +62,7 @@ export async function followKeyExamples(reader: Reader): Promise<void> {
 
 /** Runs the programs of examples/ in order, on the cluster as the reader has left it. */
 export async function followExamples(reader: Reader, language: Language): Promise<void> {
-  for (const [name, shown] of Object.entries(language === 'curl' ? CURL_OUTPUTS : OUTPUTS)) {
+  for (const [name, shown] of Object.entries(OWN_OUTPUTS[language] ?? OUTPUTS)) {
     const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}${FILTERS[name as ExampleName] ?? ''}\n`
     await reader.follow({ language: 'sh', code, line: 1, shown })
   }

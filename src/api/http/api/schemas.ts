@@ -249,7 +249,7 @@ export const endReasonSchema = z.enum(END_REASONS).openapi('EndReason', {
   description:
     'The reader has got everything: all records before its `until`, or all records of a `closed` topic.',
 })
-export const fixedUntil = z
+export const fixedUntilSchema = z
   .string()
   .optional()
   .describe(
@@ -267,7 +267,7 @@ export const pageSchema = z
     scanned,
     upToDate: z.boolean().describe('There was nothing more to read.'),
     end: endReasonSchema.optional(),
-    until: fixedUntil,
+    until: fixedUntilSchema,
     cursor: cursorText,
   })
   .openapi('Page')
@@ -278,7 +278,7 @@ export const topicPageSchema = z
     scanned,
     upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
     end: endReasonSchema.optional(),
-    until: fixedUntil,
+    until: fixedUntilSchema,
     cursor: cursorText,
   })
   .openapi('TopicPage')

@@ -21,7 +21,7 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { printable, table } from '../../process/text.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
-import { inputRecordJson, withDueOptions, type ProduceOptions } from '../produce.ts'
+import { inputRecordJson, withDueOptions, type ProduceOptions } from '../records/produce.ts'
 
 const PATH = '/v1/topics/{topic}/schedules/{schedule}'
 const CELL_LENGTH = 40

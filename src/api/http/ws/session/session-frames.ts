@@ -7,7 +7,7 @@ import {
   count,
   cursorText,
   endReasonSchema,
-  fixedUntil,
+  fixedUntilSchema,
   partitionNumber,
   problemSchema,
   producerIdSchema,
@@ -139,7 +139,7 @@ const subscribed = z
     epoch,
     positions,
     cursor,
-    until: fixedUntil,
+    until: fixedUntilSchema,
     ...GROUP_FIELDS.subscribed,
   })
   .openapi('SubscribedFrame', {

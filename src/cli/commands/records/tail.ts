@@ -1,26 +1,26 @@
 import { Option, type Command } from 'commander'
 import type { RecordLine } from 'synod-client'
-import { codeOf } from '../../base/errors.ts'
-import { escapeLineSeparators } from '../../base/json.ts'
-import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { listTopicNames, readNewest } from '../client/calls.ts'
-import { dataOf } from '../client/cluster-client.ts'
-import { explainFailure, isAuthFailure, isProblemWith } from '../client/errors.ts'
-import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../client/selection.ts'
-import { parseWhole } from '../process/arguments.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
-import type { Output } from '../process/output.ts'
-import { recordText } from '../process/text.ts'
-import { recordLine } from '../worker/command-input.ts'
+import { codeOf } from '../../../base/errors.ts'
+import { escapeLineSeparators } from '../../../base/json.ts'
+import type { GroupMode } from '../../../services/groups/port/settings.ts'
+import { listTopicNames, readNewest } from '../../client/calls.ts'
+import { dataOf } from '../../client/cluster-client.ts'
+import { explainFailure, isAuthFailure, isProblemWith } from '../../client/errors.ts'
+import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
+import { parseWhole } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import type { Output } from '../../process/output.ts'
+import { recordText } from '../../process/text.ts'
+import { recordLine } from '../../worker/command-input.ts'
 import {
   memberOption,
   modeOption,
   runWorker,
   sessionClient,
   type GroupWorkerOptions,
-} from '../worker/group-worker.ts'
-import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
-import { withClientOptions, type ClientOptions } from './options.ts'
+} from '../../worker/group-worker.ts'
+import { WorkerOutput, WorkerStop } from '../../worker/worker-output.ts'
+import { withClientOptions, type ClientOptions } from '../options.ts'
 
 export interface TailOptions extends ClientOptions, SelectionOptions {
   readonly from?: string
