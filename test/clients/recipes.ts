@@ -15,6 +15,8 @@ import { startBrowser, WITH_BROWSER } from '../system/browser/support/browser.ts
 
 const PYTHON = resolve('clients/python/.cache/venv/bin/python')
 const PATIENCE = { timeoutMs: 60_000 }
+/** Others can still read the database, so a relay gets as far as its first DELETE. */
+const HOLD_WRITE_LOCK = `import sqlite3; db = sqlite3.connect("shop.db"); db.execute("BEGIN IMMEDIATE"); input("locked")`
 
 function startPython(t: TestContext, cwd: string, args: readonly string[], env = process.env) {
   const child = spawn(PYTHON, ['-u', ...args], { cwd, env })
@@ -80,6 +82,43 @@ test('docs/recipes.md', async (t) => {
       assert.match(output, /Another copy/)
       assert.deepEqual(output.match(/\{.*/g), ["{'ada': 30005, 'bob': 60005, 'eve': 90000}"])
     }, PATIENCE)
+  })
+
+  const topicUrl = (topic: string): string => `${cluster.brokers()[0]!.url}/v1/topics/${topic}`
+
+  await t.test('an outbox row is stored once if its relay dies before it has deleted the row', async () => {
+    const events = async (): Promise<unknown[]> => {
+      const response = await fetch(`${topicUrl('shop-events')}/records?consistency=linearizable`)
+      const { records = [] } = (await response.json()) as { records?: { value: { ordered: string } }[] }
+      return records.map(({ value }) => value.ordered)
+    }
+    for (const item of ['tea', 'rice']) assert.equal(await python('order.py', item).ended, '')
+    const lock = python('-c', HOLD_WRITE_LOCK)
+    await lock.prints(/locked/)
+    const first = python('relay.py')
+    await eventually(async () => assert.deepEqual(await events(), ['tea']), PATIENCE)
+    for (const { child, ended } of [first, lock]) {
+      child.kill('SIGKILL')
+      await ended
+    }
+    const second = python('relay.py')
+    assert.equal(await python('order.py', 'salt').ended, '')
+    await eventually(async () => assert.deepEqual(await events(), ['tea', 'rice', 'salt']), PATIENCE)
+    second.child.kill('SIGKILL')
+  })
+
+  await t.test('an urgent job overtakes the normal ones that have not started', async (t) => {
+    const add = async (topic: string, body: string): Promise<void> =>
+      assert.ok((await fetch(`${topicUrl(topic)}/records?acks=all`, { method: 'POST', body })).ok)
+    for (const body of ['n1', 'n2']) await add('normal', body)
+    await add('urgent', 'u1')
+    const worker = startPython(t, folder, ['jobs.py'])
+    worker.child.stdin.write('\n')
+    await worker.prints(/n1/)
+    await add('urgent', 'u2')
+    worker.child.stdin.write('\n\n')
+    await worker.prints(/n2/)
+    assert.deepEqual(worker.output().match(/\b[nu]\d/g), ['u1', 'n1', 'u2', 'n2'])
   })
 
   await t.test('a job catches up and exits', async () => {

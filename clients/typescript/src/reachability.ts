@@ -48,10 +48,13 @@ const NOT_CONNECTED = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIME
 /** Node's codes for a TLS handshake that the client has aborted, for example because it does not trust the certificate. */
 const NOT_TRUSTED =
   /^(?:UNABLE_TO_|CERT_|INVALID_(?:CA|PURPOSE)$|ERR_TLS_CERT_|ERR_SSL_(?:WRONG_VERSION|PACKET_LENGTH))|SELF_SIGNED/
+/** Deno gives no code, so only its message says that the connection was not established. */
+const NOT_CONNECTED_IN_DENO = '): client error (Connect)'
 
 /** Whether a fetch failed before it sent its request. A browser does not reveal that. */
 export function isNotConnected(error: unknown): boolean {
   if (!(error instanceof Error)) return false
+  if (error.message.includes(NOT_CONNECTED_IN_DENO)) return true
   const { code = '', syscall } = error as { code?: string; syscall?: string }
   return (
     syscall === 'connect' || NOT_CONNECTED.test(code) || NOT_TRUSTED.test(code) || isNotConnected(error.cause)

@@ -10,6 +10,7 @@ import { KAFKA_CHECKS } from './kafka/checks.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithPrometheus } from './prometheus/check.ts'
 import { checkWithProxies } from './proxies/check.ts'
+import { checkWithRuntimes } from './runtimes/check.ts'
 import { checkWithS3 } from './s3/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
 import { SHIPPER_CHECKS } from './shippers/checks.ts'
@@ -20,6 +21,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   autobahn: checkWithAutobahn,
   eventsource: checkWithEventSource,
   browser: checkWithBrowser,
+  runtimes: checkWithRuntimes,
   proxies: checkWithProxies,
   prometheus: checkWithPrometheus,
   s3: checkWithS3,
