@@ -109,7 +109,7 @@ const PROGRAMS = {
       'bench/failures/rolling-restart',
       'each broker is stopped and started again under load',
     ],
-    scale: ['bench/topics/scale', 'the tables of docs/scale.md'],
+    scale: ['bench/topics/scale', 'the tables of bench/scale.md'],
     soak: [
       'bench/throughput/soak',
       'an hour of mixed load: whether rate, p99, memory and descriptors stay flat',

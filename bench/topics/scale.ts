@@ -3,7 +3,7 @@ import { HEARTBEAT } from '../../src/replication/transport/codec/heartbeat-codec
 import { departureFigures, takeoverFigures } from './scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './scale-figures.ts'
 
-/** Prints the tables of docs/scale.md. The counts are deterministic; the CPU figures depend on the machine. */
+/** Prints the tables of bench/scale.md. The counts are deterministic; the CPU figures depend on the machine. */
 
 const ROUNDS = 2_000
 

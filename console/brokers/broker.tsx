@@ -118,7 +118,7 @@ function Notes({
       {reason && (
         <p class="note trouble">
           <span>
-            {reason} See <a href={docsLink('operations#replacing-a-disk')}>Replacing a disk</a>.
+            {reason} See <a href={docsLink('recovery#replacing-a-disk')}>Replacing a disk</a>.
           </span>
         </p>
       )}

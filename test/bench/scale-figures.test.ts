@@ -4,13 +4,13 @@ import { departureFigures, takeoverFigures } from '../../bench/topics/scale-fail
 import { heartbeatFigures, placementFigures } from '../../bench/topics/scale-figures.ts'
 import { test } from '../support/runner/tiers.ts'
 
-const document = readFileSync('docs/scale.md', 'utf8')
+const document = readFileSync('bench/scale.md', 'utf8')
 
 test('the document has the heartbeat figures that the codec gives', () => {
   for (const brokers of [3, 30, 300]) {
     const { payloadBytes, clusterMessagesPerSecond, brokerBytesPerSecond } = heartbeatFigures(brokers)
     const row = `| ${brokers} | ${payloadBytes} | ${clusterMessagesPerSecond} | ${brokerBytesPerSecond} |`
-    assert.ok(document.replaceAll(/ +/g, ' ').includes(row), `docs/scale.md lacks: ${row}`)
+    assert.ok(document.replaceAll(/ +/g, ' ').includes(row), `bench/scale.md lacks: ${row}`)
   }
 })
 
@@ -23,7 +23,7 @@ test('the document has the figures of small placements @long', () => {
     const { replicasMin, replicasMax, leadersMin, leadersMax, heirsMin, inheritedMax } = figures
     const spread = `${replicasMin}–${replicasMax} | ${leadersMin}–${leadersMax} | ${heirsMin} | ${inheritedMax}`
     const row = `| ${brokers} | ${brokers} | ${partitions} | ${spread} |`
-    assert.ok(document.replaceAll(/ +/g, ' ').includes(row), `docs/scale.md lacks: ${row}`)
+    assert.ok(document.replaceAll(/ +/g, ' ').includes(row), `bench/scale.md lacks: ${row}`)
   }
 })
 
@@ -31,7 +31,7 @@ test('the document has what the consensus core exchanges when a leader dies', ()
   for (const lacked of [0, 10]) {
     const { messageCount, bytes, persistCount } = takeoverFigures(lacked)
     const row = `| ${lacked} | ${messageCount} | ${bytes} | ${persistCount} |`
-    assert.ok(document.includes(row), `docs/scale.md lacks: ${row}`)
+    assert.ok(document.includes(row), `bench/scale.md lacks: ${row}`)
   }
 })
 
@@ -42,5 +42,5 @@ test('the document has what becomes of the replicas of a broker that leaves @lon
     2_000,
   )
   const row = `| 30 | 30 | 2000 | ${moveCount} | ${takerCount} | ${takenMax} | ${replicasMin}–${replicasMax} | ${commandCount} |`
-  assert.ok(document.includes(row), `docs/scale.md lacks: ${row}`)
+  assert.ok(document.includes(row), `bench/scale.md lacks: ${row}`)
 })
