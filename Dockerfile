@@ -1,4 +1,4 @@
-# The image contains the npm package of this checkout. docs/install.md explains how to use it.
+# The image contains the npm package of this checkout. docs/guides/install.md explains how to use it.
 ARG NODE_IMAGE=node:26-trixie-slim
 
 FROM ${NODE_IMAGE} AS build

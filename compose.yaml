@@ -1,4 +1,4 @@
-# Three brokers with TLS, closed to clients without an API key. docs/install.md#docker-compose has the details.
+# Three brokers with TLS, closed to clients without an API key. docs/guides/install.md#docker-compose has the details.
 #
 #   docker compose run --rm first-key    builds the image, starts the cluster, and prints an admin API key
 #   docker compose down                  stops it and keeps the data; with --volumes it deletes data and secrets

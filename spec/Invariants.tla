@@ -1,6 +1,6 @@
 ----------------------------- MODULE Invariants -----------------------------
 (***************************************************************************)
-(* What must hold (docs/protocol.md#invariants). A formula of the form     *)
+(* What must hold (docs/explanation/protocol.md#invariants). A formula of the form     *)
 (* [][...]_vars speaks of a step: x' is the value of x after it.           *)
 (***************************************************************************)
 EXTENDS Synod
@@ -74,9 +74,9 @@ I8 ==
     \A slot \in 2..Len(log) : log[slot - 1].origin <= log[slot].origin
 
 -----------------------------------------------------------------------------
-(* Rules that docs/protocol.md states without a label *)
+(* Rules that docs/explanation/protocol.md states without a label *)
 
-\* A crash cannot take back what a message reports (docs/protocol.md#messages).
+\* A crash cannot take back what a message reports (docs/explanation/protocol.md#messages).
 IsDurable(s, m) ==
   CASE m.kind \in {"Prepare", "Promise"} -> s.disk.promised >= m.ballot
     [] m.kind = "Accepted"    -> s.disk.acceptedBallot >= m.ballot /\ \A slot \in s.damaged : slot > m.lastSlot
@@ -89,14 +89,14 @@ DurableBeforeSending == [][\A m \in last'.sent : IsDurable(After, m)]_vars
 VotesWithinLog == \A b \in DOMAIN ballots : \A r \in Brokers : ballots[b].votes[r] <= Len(ballots[b].log)
 
 \* A replica is in the configuration of the last stop-sign that it has committed, and knows that this stop-sign is
-\* chosen. Otherwise it could not campaign (docs/protocol-leaders.md#reconfiguration).
+\* chosen. Otherwise it could not campaign (docs/explanation/protocol-leaders.md#reconfiguration).
 KnowsStopSign ==
   \A r \in Brokers : LET s == replica[r] IN
     /\ s.known >= s.configuration.fromSlot
     /\ s.configuration \in {NoConfiguration, ConfigurationAfter(Take(s.log, s.configuration.fromSlot))}
     /\ \A slot \in (s.configuration.fromSlot + 1)..s.commit : ~IsStopSign(s.machine[slot])
 
-\* A read includes everything that was applied before it began (docs/protocol-leaders.md#reads).
+\* A read includes everything that was applied before it began (docs/explanation/protocol-leaders.md#reads).
 LinearizableReads == \A read \in reads : MayServe(read) => read.slot >= read.appliedBefore
 
 NoAssertionFails == \A r \in Brokers : replica[r].role # "halted"

@@ -13,7 +13,7 @@ EXTENDS Rules
 CONSTANT InstantDisks
 
 -----------------------------------------------------------------------------
-(* Replica state (docs/protocol.md#replica-state) *)
+(* Replica state (docs/explanation/protocol.md#replica-state) *)
 
 \* The durable state of a new replica. A founder starts in the first configuration, any other replica as a learner.
 Empty(broker, minConfiguration) ==
@@ -53,14 +53,14 @@ Started(store, objectors, disk, commit) ==
 Committed(s) == Take(s.log, s.commit)
 EndsWithStopSign(s) == Len(s.log) > s.commit /\ Len(s.log) \notin s.damaged /\ IsStopSign(s.log[Len(s.log)])
 
-\* docs/protocol-disks.md#may-this-replica-vote
+\* docs/explanation/protocol-disks.md#may-this-replica-vote
 IsVoter(s) == VotesIn(s) /\ MayVote(s) /\ \E voter \in s.configuration.voters : IsVoteOf(voter, s)
 
-\* A failed assertion stops the broker (docs/guarantees.md#checks-at-run-time).
+\* A failed assertion stops the broker (docs/explanation/guarantees.md#checks-at-run-time).
 Halt(s) == [s EXCEPT !.role = "halted"]
 
 -----------------------------------------------------------------------------
-(* Effects (docs/protocol.md#effects) *)
+(* Effects (docs/explanation/protocol.md#effects) *)
 
 \* H5. A restart must not find a stop-sign chosen under the old configuration.
 StoredKnown(s) ==
@@ -106,7 +106,7 @@ Replace(s, keep, log) ==
             !.damaged = {slot \in @ : slot <= keep}]
 
 -----------------------------------------------------------------------------
-(* Commit, and the activation of a configuration (docs/protocol-leaders.md#reconfiguration) *)
+(* Commit, and the activation of a configuration (docs/explanation/protocol-leaders.md#reconfiguration) *)
 
 \* All replicas hold the same log up to the stop-sign, so they all start from the same ballot.
 Enter(s, configuration) ==
@@ -141,7 +141,7 @@ LearnChosen(s, upTo) ==
           ELSE NoteKnown(next)
 
 -----------------------------------------------------------------------------
-(* Prepare (docs/protocol.md#prepare) *)
+(* Prepare (docs/explanation/protocol.md#prepare) *)
 
 \* config-gate.ts: the ballot belongs to another voter of this replica's configuration.
 IsOurs(s, ballot) ==
@@ -190,7 +190,7 @@ OnElected(s, best) ==
      ELSE SendAccepted(Persist(next), s.promised, Len(next.log))
 
 -----------------------------------------------------------------------------
-(* Accept (docs/protocol.md#accept) *)
+(* Accept (docs/explanation/protocol.md#accept) *)
 
 \* proposer.ts: the leader writes and sends in parallel.
 OnPropose(s, entries) ==
@@ -235,7 +235,7 @@ OnLearn(s, m) ==
        IN IF Len(s.log) < m.commit THEN SendAccepted(next, m.ballot, Len(s.log)) ELSE next
 
 -----------------------------------------------------------------------------
-(* Synchronize (docs/protocol.md#synchronize) *)
+(* Synchronize (docs/explanation/protocol.md#synchronize) *)
 
 \* learner.ts: learning is not accepting, so the accepted ballot stays. A leader or candidate whose log changes
 \* steps down, because another ballot has chosen these entries.
@@ -260,7 +260,7 @@ OnSyncChunk(s, m) ==
      ELSE OnSyncChunk(next, m)
 
 -----------------------------------------------------------------------------
-(* Trimming (docs/protocol-leaders.md#trimming) *)
+(* Trimming (docs/explanation/protocol-leaders.md#trimming) *)
 
 \* Marks only select the slot. From then on the replica answers requests for earlier slots with its checkpoint.
 OnTrim(s, logStart) ==
@@ -283,7 +283,7 @@ OnSyncReset(s, m) ==
      ELSE LearnChosen(next, next.known)
 
 -----------------------------------------------------------------------------
-(* Restart and repair (docs/protocol-disks.md#repair) *)
+(* Restart and repair (docs/explanation/protocol-disks.md#repair) *)
 
 \* core.ts: the store returns `disk`, the last applied slot, a commit index, and the damage above the applied slot.
 Recovered(store, objectors, disk, appliedSlot, known, damaged) ==

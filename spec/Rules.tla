@@ -13,7 +13,7 @@ Max(a, b) == IF a > b THEN a ELSE b
 Min(a, b) == IF a < b THEN a ELSE b
 
 -----------------------------------------------------------------------------
-(* Ballots (docs/protocol.md#ballots). The ballot configuration.round.broker is one number, so that < compares it
+(* Ballots (docs/explanation/protocol.md#ballots). The ballot configuration.round.broker is one number, so that < compares it
    from left to right: 1.2.3 is 10023. *)
 
 Ballot(configuration, round, broker) == 10000 * configuration + 10 * round + broker
@@ -21,7 +21,7 @@ NoBallot == 0
 ConfigurationOf(ballot) == ballot \div 10000
 OwnerOf(ballot) == ballot % 10
 
-(* Stores (docs/protocol-disks.md#lost-writes). Broker 3 starts with store 3. If its disk is wiped, it gets store 13. *)
+(* Stores (docs/explanation/protocol-disks.md#lost-writes). Broker 3 starts with store 3. If its disk is wiped, it gets store 13. *)
 
 BrokerOf(store) == store % 10
 BrokersOf(stores) == {BrokerOf(store) : store \in stores}
@@ -40,7 +40,7 @@ Agree(a, b, slot) == slot <= Len(a) /\ slot <= Len(b) /\ SameChain(a, b, slot)
 IsPrefix(a, b) == Agree(a, b, Len(a))
 
 -----------------------------------------------------------------------------
-(* Configurations (docs/protocol-leaders.md#reconfiguration). An entry that names voters is a stop-sign. *)
+(* Configurations (docs/explanation/protocol-leaders.md#reconfiguration). An entry that names voters is a stop-sign. *)
 
 FirstConfiguration == [number |-> 1, voters |-> FirstVoters, fromSlot |-> 0]
 \* A replica that is created as a learner knows no configuration yet.
@@ -62,20 +62,20 @@ Majority(voters) == Cardinality(voters) \div 2 + 1
 -----------------------------------------------------------------------------
 (* The rules. `s` is the state of a replica, which Replica.tla describes. *)
 
-\* rules.quorum: any two quorums share a voter (docs/protocol.md#quorums).
+\* rules.quorum: any two quorums share a voter (docs/explanation/protocol.md#quorums).
 Quorum(voters) ==
   CASE Mutant = "half-quorum"   -> (Cardinality(voters) + 1) \div 2
     [] Mutant = "quorum-of-one" -> 1
     [] Mutant = "stale-quorum"  -> Majority(FirstVoters)
     [] OTHER                    -> Majority(voters)
 
-\* rules.holdsMore, or P2c: the higher accepted ballot wins, and length only breaks ties (docs/protocol.md#prepare).
+\* rules.holdsMore, or P2c: the higher accepted ballot wins, and length only breaks ties (docs/explanation/protocol.md#prepare).
 HoldsMore(a, b) ==
   IF Mutant = "longest-log-wins" THEN Len(a.log) > Len(b.log)
   ELSE \/ a.acceptedBallot > b.acceptedBallot
        \/ a.acceptedBallot = b.acceptedBallot /\ Len(a.log) > Len(b.log)
 
-\* rules.sendAfter: whether a message waits until all earlier writes are durable (docs/protocol.md#messages).
+\* rules.sendAfter: whether a message waits until all earlier writes are durable (docs/explanation/protocol.md#messages).
 \* A leader counts its own vote like an Accepted that it sends to itself.
 SendAfter(m) ==
   CASE Mutant = "early-prepare"      -> m.kind # "Prepare"
@@ -86,10 +86,10 @@ SendAfter(m) ==
     [] OTHER                         -> TRUE
 
 \* rules.adoptionEntries: the slot that an AcceptSync must reach, if the leader adopted `adopted` slots in phase 1
-\* (docs/protocol.md#accept).
+\* (docs/explanation/protocol.md#accept).
 AdoptionEntries(adopted) == IF Mutant = "partial-adoption" THEN 0 ELSE adopted
 
-\* rules.contradictsChosen: whether a leader's log differs from a chosen entry (docs/protocol.md#accept). The message
+\* rules.contradictsChosen: whether a leader's log differs from a chosen entry (docs/explanation/protocol.md#accept). The message
 \* has chain values from the slot `first` on, and the replica has none below its memory tail.
 ContradictsChosen(s, log, first, tailStart) ==
   LET top == Min(Len(log), s.known) IN
@@ -99,7 +99,7 @@ ContradictsChosen(s, log, first, tailStart) ==
 AdoptionStart(s, base) == IF Mutant = "overwrites-chosen" THEN base ELSE Max(base, s.commit)
 
 \* rules.promisable: the logs that a promise may report, which is none while the replica abstains
-\* (docs/protocol-disks.md#repair).
+\* (docs/explanation/protocol-disks.md#repair).
 FirstDamaged(s) == CHOOSE slot \in s.damaged : \A other \in s.damaged : slot <= other
 Promisable(s) ==
   IF s.damaged = {} THEN {s.log}
@@ -115,10 +115,10 @@ Committable(s, chosenThrough) ==
   ELSE Min(chosenThrough, FirstDamaged(s) - 1)
 
 \* rules.votesIn: a recreated replica has forgotten its promises up to minConfiguration
-\* (docs/protocol-leaders.md#reconfiguration).
+\* (docs/explanation/protocol-leaders.md#reconfiguration).
 VotesIn(s) == s.configuration.number > s.minConfiguration \/ Mutant = "recreated-replica-votes"
 
-\* rules.isVoteOf: a vote belongs to a store, not to a broker (docs/protocol-disks.md#lost-writes).
+\* rules.isVoteOf: a vote belongs to a store, not to a broker (docs/explanation/protocol-disks.md#lost-writes).
 IsVoteOf(voter, s) == IF Mutant = "any-store-votes" THEN BrokerOf(voter) = s.broker ELSE voter = s.store
 
 \* may-vote.ts: the voters that report no loss must form a majority with this one.
@@ -132,7 +132,7 @@ KnownChosen(known, configuration) ==
   IF Mutant = "forgets-stop-sign" THEN known ELSE Max(known, configuration.fromSlot)
 
 \* rules.judgeReset: what a checkpoint for the chosen log `covered` does to the local log
-\* (docs/protocol.md#synchronize).
+\* (docs/explanation/protocol.md#synchronize).
 JudgeReset(s, covered) ==
   IF Mutant = "trusts-late-reset" THEN "drop-tail"
   ELSE IF Len(covered) <= s.commit THEN "ignore"

@@ -137,7 +137,7 @@ Repair(r, slot) == Step("Repair", r, OnRepair(replica[r], slot))
 CommitKnown(r) == Step("CommitKnown", r, LearnChosen(replica[r], replica[r].known))
 
 -----------------------------------------------------------------------------
-(* Reads (docs/protocol-leaders.md#reads) *)
+(* Reads (docs/explanation/protocol-leaders.md#reads) *)
 
 BeginRead(r, id) ==
   LET s == replica[r] IN
@@ -179,21 +179,21 @@ Restart(r, disk, appliedSlot, known, damaged) ==
   /\ damaged \subseteq (appliedSlot + 1)..Len(disk.log)
   /\ Step("Restart", r, Recovered(s.store, s.objectors, disk, appliedSlot, known, damaged))
 
-\* The replica is deleted and created again on the same store (docs/protocol-leaders.md#reconfiguration). The
+\* The replica is deleted and created again on the same store (docs/explanation/protocol-leaders.md#reconfiguration). The
 \* controller waits until the next configuration has a leader, but safety does not depend on that.
 Recreate(r, minConfiguration) ==
   LET s == replica[r] IN
   /\ minConfiguration >= Max(1, Max(s.configuration.number, s.minConfiguration))
   /\ Step("Recreate", r, [New(s.store, minConfiguration) EXCEPT !.objectors = s.objectors])
 
-\* An empty data folder gets a new store id (docs/protocol-disks.md#lost-writes).
+\* An empty data folder gets a new store id (docs/explanation/protocol-disks.md#lost-writes).
 Wipe(r, store) ==
   /\ BrokerOf(store) = r /\ store > replica[r].store
   /\ Step("Wipe", r, New(IF Mutant = "wiped-store-votes" THEN replica[r].store ELSE store, 0))
 
 (* The store returns with an older `disk` and keeps its id. Heartbeats are left out. The specification *assumes* their
    result: the `objectors` have seen the lost writes, and every majority includes one of them. Without that, data can
-   be lost (docs/guarantees.md#not-guaranteed). *)
+   be lost (docs/explanation/guarantees.md#not-guaranteed). *)
 LoseWrites(r, objectors, disk, appliedSlot, damaged) ==
   /\ objectors \subseteq Brokers \ {r}
   /\ Step("LoseWrites", r, Recovered(replica[r].store, objectors, disk, appliedSlot, disk.known, damaged))

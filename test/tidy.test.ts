@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { describe } from 'node:test'
+import { manualFiles } from './docs/manual-files.ts'
 import { tempDir } from './support/temp-dir.ts'
 import { test } from './support/runner/tiers.ts'
 
@@ -219,9 +220,12 @@ describe('the house', () => {
   test('lists every page of the manual in its table of contents', () => {
     const listed = linksOf('docs/README.md')
     assert.deepEqual(
-      readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name) && !listed.includes(name)),
+      manualFiles().filter((name) => !listed.includes(name)),
       [],
     )
+    // A broker serves each page by its file name, without the folder.
+    const names = manualFiles().map((name) => basename(name))
+    assert.deepEqual(names, [...new Set(names)])
   })
 
   test('has no broken link between its pages and files', () => {
@@ -248,9 +252,9 @@ describe('the house', () => {
   })
 
   test('notices a link to a missing file or section', () => {
-    const page = 'docs/protocol.md'
+    const page = 'docs/explanation/protocol.md'
     assert.ok(resolves(page, '#replica-state'))
-    for (const target of ['#missing', 'glossary.md#prepare', 'missing.md'])
+    for (const target of ['#missing', 'guarantees.md#prepare', 'missing.md'])
       assert.ok(!resolves(page, target), target)
   })
 
@@ -258,7 +262,7 @@ describe('the house', () => {
     const named = (pattern: RegExp, source: string) =>
       new Set([...source.matchAll(pattern)].map(([, name]) => name))
     const protocol = pages
-      .filter((page) => page.startsWith('docs/protocol'))
+      .filter((page) => page.startsWith('docs/explanation/protocol'))
       .map(text)
       .join('\n')
     assert.deepEqual(

@@ -1,6 +1,6 @@
 import { clientMessage } from '../support/frame-socket.ts'
 
-/** The part of the binary session protocol (docs/sessions.md) that the load generators need. */
+/** The part of the binary session protocol (docs/reference/sessions.md) that the load generators need. */
 export const BINARY_SUBPROTOCOL = 'synod.v1.bin'
 
 const LENGTH_BYTES = 4

@@ -15,7 +15,7 @@ export type FromWorker =
   | { readonly type: 'update'; readonly sid: string; readonly update: unknown }
   | { readonly type: 'connected' | 'disconnected' }
 
-/** A frame of a session (docs/sessions.md). */
+/** A frame of a session (docs/reference/sessions.md). */
 export interface Frame {
   readonly type: string
   readonly [field: string]: unknown

@@ -154,7 +154,7 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
       </Button>
       <CodeLine code={curlOf({ ...target, body: 'hello' })} />
       <p class="muted">
-        Or <a href={docsLink('shippers')}>ship a log file</a>. Each line becomes a record.
+        Or <a href={docsLink('log-shippers')}>ship a log file</a>. Each line becomes a record.
       </p>
       <CodeLine code={curlOf({ ...target, path: `/v1/topics/${topic}/lines`, file: 'app.log' })} />
     </Empty>

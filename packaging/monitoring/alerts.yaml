@@ -1,4 +1,4 @@
-# Alert rules for Prometheus (docs/monitoring.md). The name of the scrape job must contain "synod", with one job per cluster.
+# Alert rules for Prometheus (docs/guides/monitoring.md). The name of the scrape job must contain "synod", with one job per cluster.
 groups:
   - name: synod
     rules:
@@ -112,7 +112,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has stopped {{ $value }} replicas because their state machines failed.'
-          runbook: 'Run synod doctor, keep the logs, and follow "A stopped partition" in docs/recovery.md.'
+          runbook: 'Run synod doctor, keep the logs, and follow "A stopped partition" in docs/guides/recovery.md.'
       - alert: SynodReplicasDiffer
         expr: synod_consistency_check_failures_total > 0
         labels: { severity: critical }

@@ -22,11 +22,11 @@ const RULES = [
   [/\b(?:after|for|within|at most|every) so (?:long|many|much)\b/i, 'Write "this long" or "this many".'],
   [
     /outsider(?!\\?\.json)|canvass|\bendors|\bwitness|\bvouch|\bcondemn|\blifeline|\bsetback|\bmend(?:s|ed|ing)?\b/i,
-    'Use the term from docs/glossary.md.',
+    'Use the term from docs/reference/glossary.md.',
   ],
   [
     /\bconsensus \d|(?<!\w)\((?:architecture|api|reliability|performance), /i,
-    'Cite a page of this repository, such as docs/protocol.md#prepare.',
+    'Cite a page of this repository, such as docs/explanation/protocol.md#prepare.',
   ],
 ]
 const EVERYTHING = [

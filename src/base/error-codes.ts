@@ -183,7 +183,7 @@ export const ERRORS = {
     cause:
       'A topic with a key index keeps each key in the partition that its `partitioner` chooses. The request named another ' +
       'partition, or the key has a record in another one from before the topic had the index.',
-    hint: 'Leave `partition` out when you produce. For older records, see /docs/keys.',
+    hint: 'Leave `partition` out when you produce. For older records, see /docs/latest-values.',
   }),
   'key-index-behind': temporary({
     title: 'The key index is not up to date',

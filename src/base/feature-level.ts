@@ -1,5 +1,5 @@
 /**
- * What each feature level adds to the replicated data (docs/upgrades.md). A broker proposes such data only when the
+ * What each feature level adds to the replicated data (docs/guides/upgrades.md). A broker proposes such data only when the
  * cluster's active level, `metadata.level`, allows it. Add one level per release that needs one.
  * test/services/levels/replicated-data.test.ts lists what each level may write.
  */

@@ -1,4 +1,4 @@
-// Sizes as people write and read them, and settings that are written with a unit. See docs/conventions.md.
+// Sizes as people write and read them, and settings that are written with a unit. See docs/reference/conventions.md.
 import { exactDurationText, parseDuration } from './time/duration.ts'
 
 /** Each unit with its bytes, smallest first. */

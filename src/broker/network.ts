@@ -79,7 +79,10 @@ export function warnOfPlaintext(config: BrokerConfig, { network, tls }: BrokerSe
     const remedy = network.accepts.includes('certificates')
       ? 'Continue to internal.tls.mode require'
       : withoutCertificates
-    logger.warn({}, `Records between brokers may be readable on the network. ${remedy} (docs/encryption.md).`)
+    logger.warn(
+      {},
+      `Records between brokers may be readable on the network. ${remedy} (docs/guides/encryption.md).`,
+    )
   }
   if (tls.public?.allowsPlaintext === true)
     logger.warn(

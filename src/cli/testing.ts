@@ -39,7 +39,7 @@ export interface TestCluster {
   stop(): Promise<void>
 }
 
-/** Starts a cluster, and resolves when it takes records. See docs/testing.md. */
+/** Starts a cluster, and resolves when it takes records. See docs/guides/testing.md. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   if (typeof options !== 'object') throw new TypeError('startCluster takes options, such as { brokers: 1 }.')
   const apply = options.apply === undefined ? [] : ['--apply', options.apply]

@@ -1,4 +1,4 @@
-/** Runs the Python of docs/recipes.md and docs/testing.md, which is why it belongs to `npm run test:clients` rather than `npm test`. */
+/** Runs the Python of docs/guides/recipes.md and docs/guides/testing.md, which is why it belongs to `npm run test:clients` rather than `npm test`. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -32,10 +32,10 @@ function startPython(t: TestContext, cwd: string, args: readonly string[], env =
   }
 }
 
-test('docs/recipes.md', async (t) => {
+test('docs/guides/recipes.md', async (t) => {
   const cluster = await startDev(t)
   const folder = tempDir(t)
-  for (const { code } of snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['python'])) {
+  for (const { code } of snippetsOf(readFileSync('docs/guides/recipes.md', 'utf8'), ['python'])) {
     const local = code.replaceAll(
       /http:\/\/localhost:808(\d)/g,
       (_, index) => cluster.brokers()[Number(index)]!.url,
@@ -130,7 +130,7 @@ test('docs/recipes.md', async (t) => {
     WITH_BROWSER,
     async (t) => {
       const proxy = await startFaultyProxy(t, cluster.brokers()[1]!.url)
-      const [html] = snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['html'])
+      const [html] = snippetsOf(readFileSync('docs/guides/recipes.md', 'utf8'), ['html'])
       const site = await startHttpServer(t, (_, response) =>
         response
           .setHeader('Content-Type', 'text/html')
@@ -171,9 +171,9 @@ def test_errors_and_restart():
             cluster.restart()
 `
 
-test('docs/testing.md', async (t) => {
+test('docs/guides/testing.md', async (t) => {
   const [folder, temporary] = [tempDir(t), tempDir(t)]
-  for (const { code } of snippetsOf(readFileSync('docs/testing.md', 'utf8'), ['python']))
+  for (const { code } of snippetsOf(readFileSync('docs/guides/testing.md', 'utf8'), ['python']))
     writeFileSync(join(folder, /^# (\S+)/.exec(code)![1]!), code)
   writeFileSync(join(folder, 'test_more.py'), MORE_TESTS)
   const pytest = (PATH: string) =>
@@ -185,7 +185,7 @@ test('docs/testing.md', async (t) => {
   assert.deepEqual(readdirSync(temporary), [])
 })
 
-test('docs/schemas.md', async (t) => {
+test('docs/guides/schemas.md', async (t) => {
   const folder = tempDir(t)
   installSynod(folder)
   writeFileSync(join(folder, 'test_models.py'), readFileSync('clients/python/tests/models_with_broker.py'))

@@ -123,7 +123,9 @@ test('the examples of the README and of the page on schemas compile with `strict
   const folder = `dist/examples-${process.pid}`
   mkdirSync(folder)
   t.after(() => rmSync(folder, { recursive: true }))
-  const pages = ['clients/typescript/README.md', 'docs/schemas.md'].map((path) => readFileSync(path, 'utf8'))
+  const pages = ['clients/typescript/README.md', 'docs/guides/schemas.md'].map((path) =>
+    readFileSync(path, 'utf8'),
+  )
   const examples = pages.flatMap((page) => [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)])
   assert.ok(examples.length >= 7)
   for (const [index, [, code]] of examples.entries()) writeFileSync(`${folder}/${index}.mts`, code!)

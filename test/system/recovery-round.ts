@@ -96,7 +96,7 @@ export async function withMachines<Result>(
 
 /** The commands of the manual's steps, with this machine's file and the ids of the lost brokers filled in. */
 function manualSteps(lost: readonly Machine[]): ((at: Machine) => string[])[] {
-  const manual = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8')
+  const manual = readFileSync(new URL('../../../docs/guides/recovery.md', import.meta.url), 'utf8')
   const [steps = ''] = manual.split('\n## Recovering from a lost majority\n')[1]!.split('\n#')
   const lines = [...steps.matchAll(/^ +synod (.*)$/gm)].map(([, line]) => line!)
   assert.equal(lines.length, 4, 'The manual has other commands than this round runs.')
@@ -154,7 +154,7 @@ class Load {
 
 /**
  * Two of the brokers lose their disks under load, and an operator follows "Recovering from a lost majority" in
- * docs/recovery.md. `round` chooses the brokers. Throws unless the cluster is whole afterwards.
+ * docs/guides/recovery.md. `round` chooses the brokers. Throws unless the cluster is whole afterwards.
  */
 export function recoveryRound(folder: string, brokerCount: number, round = 0) {
   return withMachines(folder, brokerCount, async (machines) => {

@@ -17,7 +17,7 @@ storage:
   # Default: the cluster's default class.
   className: ''
 
-# Further settings for broker.yaml, as listed in docs/settings.md. They override those of the chart.
+# Further settings for broker.yaml, as listed in docs/reference/settings.md. They override those of the chart.
 settings: {}
 
 # The setting 'memory' is 80 % of the memory limit, unless you set it lower. A CPU limit would delay heartbeats.
@@ -26,7 +26,7 @@ resources:
   limits: { memory: 1280Mi }
 
 # A Job that runs after each installation, upgrade and rollback. It records the cluster's id, and restarts each outdated pod when
-# the brokers say that it may stop. Without it, set settings.clusterId and delete the pods yourself (docs/kubernetes.md).
+# the brokers say that it may stop. Without it, set settings.clusterId and delete the pods yourself (docs/guides/kubernetes.md).
 rollout:
   enabled: true
   podAnnotations: {}
@@ -35,7 +35,7 @@ rollout:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 256Mi }
 
-# A Job that runs 'synod apply' after the rollout, with its pod settings (docs/apply.md).
+# A Job that runs 'synod apply' after the rollout, with its pod settings (docs/guides/apply.md).
 apply:
   # The text of a synod.yaml, as from --set-file apply.file=synod.yaml. Without it, there is no Job.
   file: ''
@@ -44,7 +44,7 @@ apply:
   # Such as --prune and --yes.
   extraArgs: []
 
-# A CronJob that runs 'synod backup create' (docs/backup.md).
+# A CronJob that runs 'synod backup create' (docs/guides/backup.md).
 backup:
   # s3://bucket/prefix, or a folder such as /backup. Without a target, there is no CronJob.
   target: ''
@@ -84,12 +84,12 @@ service:
 # The URL at which clients reach one broker, such as https://log$(SYNOD_BROKER_ID).example.org. Default: the pod's DNS name.
 publicUrl: ''
 
-# Port 9092 for Kafka clients, with the same certificate and keys (docs/kafka.md).
+# Port 9092 for Kafka clients, with the same certificate and keys (docs/guides/kafka.md).
 kafka:
   enabled: false
   # The host:port at which they reach one broker, such as log$(SYNOD_BROKER_ID).example.org:9092. Default: the host of publicUrl.
   advertised: ''
-  # Port 9094, for Kafka clients in another network (docs/kafka-networks.md). Its TLS is set in settings.kafka.second.
+  # Port 9094, for Kafka clients in another network (docs/guides/kafka-networks.md). Its TLS is set in settings.kafka.second.
   second:
     enabled: false
     # Like kafka.advertised, for these clients.

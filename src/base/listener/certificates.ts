@@ -130,7 +130,7 @@ function reasonOf(error: unknown): string {
 
 function invalid(
   sentence: string,
-  hint = '`synod tls show FILE` describes a certificate, and `synod tls init HOST` creates one. See docs/encryption.md.',
+  hint = '`synod tls show FILE` describes a certificate, and `synod tls init HOST` creates one. See docs/guides/encryption.md.',
 ): SynodError {
   return new SynodError('invalid-config', sentence, { hint })
 }

@@ -67,12 +67,12 @@ export const CONDITIONS = {
   },
   'replicas-stopped': {
     level: 'problem',
-    advice: 'This is a bug, and no data is lost yet. See docs/recovery.md#a-stopped-partition.',
+    advice: 'This is a bug, and no data is lost yet. See docs/guides/recovery.md#a-stopped-partition.',
     ended: 'This broker no longer has a stopped replica.',
   },
   'replicas-differ': {
     level: 'problem',
-    advice: 'This is a bug or faulty memory. See docs/recovery.md#a-stopped-partition.',
+    advice: 'This is a bug or faulty memory. See docs/guides/recovery.md#a-stopped-partition.',
     ended: 'This broker no longer has a replica whose state differs from that of another.',
   },
   'disk-slow': {
@@ -102,7 +102,7 @@ export const CONDITIONS = {
   },
   fenced: {
     level: 'problem',
-    advice: 'See docs/recovery.md#replacing-a-disk.',
+    advice: 'See docs/guides/recovery.md#replacing-a-disk.',
     ended: 'The store of this broker has been replaced: it votes again in all its groups.',
     logsEachMessage: true,
   },

@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks'
 import type { Metrics } from './metrics.ts'
 
-/** The stages that a record passes on a broker. docs/monitoring.md explains how to read them. */
+/** The stages that a record passes on a broker. docs/guides/monitoring.md explains how to read them. */
 export const STAGES = {
   queue: 'Time that the oldest record of a batch waited to be proposed.',
   journal: 'Time to write and sync one journal batch.',

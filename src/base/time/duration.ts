@@ -1,4 +1,4 @@
-// Durations as people write and read them. See docs/conventions.md.
+// Durations as people write and read them. See docs/reference/conventions.md.
 
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const SHOWN_UNITS = Object.entries({ days: UNIT_MS.d, h: UNIT_MS.h, min: UNIT_MS.m, s: UNIT_MS.s })

@@ -1,4 +1,4 @@
-// Times as people write and read them. See docs/conventions.md.
+// Times as people write and read them. See docs/reference/conventions.md.
 import { parseDuration } from './duration.ts'
 
 /** A space may stand for the '+' of the zone, because that is what a URL makes of a '+' that is not percent-encoded. */

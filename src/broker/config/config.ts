@@ -274,7 +274,7 @@ function setAt(settings: Record<string, unknown>, path: string, value: unknown):
 
 function invalid(problems: readonly string[]): SynodError {
   return new SynodError('invalid-config', problems.join('\n'), {
-    hint: 'See `synod serve --help` or docs/settings.md.',
+    hint: 'See `synod serve --help` or docs/reference/settings.md.',
     facts: { problems },
   })
 }

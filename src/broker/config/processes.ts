@@ -1,4 +1,4 @@
-// Divides the settings of a machine among its processes (docs/processes.md).
+// Divides the settings of a machine among its processes (docs/guides/processes.md).
 import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,7 @@ export function planProcesses(config: BrokerConfig, cores = availableParallelism
   const plan = processes === 'auto' ? automatic(config, cores, needed) : { count: processes, note: undefined }
   const problems = plan.count === 1 ? [] : [...problemsOf(config, plan.count)]
   if (problems.length === 0) return plan
-  throw new SynodError('invalid-config', problems.join('\n'), { hint: 'See docs/processes.md.' })
+  throw new SynodError('invalid-config', problems.join('\n'), { hint: 'See docs/guides/processes.md.' })
 }
 
 function automatic({ memory }: BrokerConfig, cores: number, needed: number): ProcessPlan {
@@ -44,7 +44,7 @@ function automatic({ memory }: BrokerConfig, cores: number, needed: number): Pro
   if (needed > fitting)
     return {
       count: needed,
-      note: `This machine suits ${fitting} of the ${needed} processes that have data here. All of them run. To run fewer, see docs/processes.md#fewer-processes.`,
+      note: `This machine suits ${fitting} of the ${needed} processes that have data here. All of them run. To run fewer, see docs/guides/processes.md#fewer-processes.`,
     }
   const note = `The cores suit ${byCores} processes, but memory ${sizeText(memory.budgetBytes)} only ${fitting}. To use all cores, set memory to at least ${sizeText(byCores * AUTO_BYTES_PER_PROCESS)}.`
   return { count: fitting, note: fitting < byCores ? note : undefined }

@@ -8,7 +8,7 @@ import type { Node } from '../../replication/node.ts'
 const CONCURRENT_MAX = 64
 /**
  * The total time for all transfers. It leaves time to shut down within the common grace period of 10 s. The remaining
- * leaders then resign, and their groups hold elections (docs/protocol-leaders.md#leader-transfer).
+ * leaders then resign, and their groups hold elections (docs/explanation/protocol-leaders.md#leader-transfer).
  */
 const BUDGET_MS = 5_000
 /** How much of the time for leadership transfers a stopping broker may spend waiting for its accepted appends to finish. */

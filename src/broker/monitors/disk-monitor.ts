@@ -65,7 +65,7 @@ interface FullDiskParts extends HandOverParts {
 
 /**
  * While the disk is nearly full, the broker announces that in its heartbeats, transfers its leaderships
- * (docs/protocol-leaders.md#leader-transfer), and rejects writes to the partitions that it still leads. It keeps voting;
+ * (docs/explanation/protocol-leaders.md#leader-transfer), and rejects writes to the partitions that it still leads. It keeps voting;
  * the remaining space is reserved for that.
  */
 export class FullDisk {

@@ -53,7 +53,7 @@ export function recoveryService(node: Node<Metadata>, given: Given) {
 
 /**
  * Lets the groups that have permanently lost their majority continue with their best surviving copy
- * (docs/protocol-disks.md#unsafe-recovery). Any surviving broker can run it, because there may be no controller. Each step is
+ * (docs/explanation/protocol-disks.md#unsafe-recovery). Any surviving broker can run it, because there may be no controller. Each step is
  * idempotent, so an interrupted recovery is simply run again.
  */
 class UnsafeRecovery {

@@ -77,7 +77,7 @@ async function reset(topic: string, partition: number, options: ResetOptions, ou
       EXIT.usage,
       `A reset permanently removes all that ${topic}/${partition} holds. A stopped partition cannot count its contents.`,
       {
-        hint: `Read docs/recovery.md#a-stopped-partition. To confirm, run: ${sh`synod partition reset ${topic} ${partition} --yes`}`,
+        hint: `Read docs/guides/recovery.md#a-stopped-partition. To confirm, run: ${sh`synod partition reset ${topic} ${partition} --yes`}`,
       },
     )
   await options.cluster.api.POST(`${PARTITION}/reset`, { params: { path: { topic, partition } } })

@@ -1,4 +1,4 @@
-// `synod dev --for-tests`: the cluster behind `synod/testing` and the pytest fixture. docs/testing.md describes its lines of JSON.
+// `synod dev --for-tests`: the cluster behind `synod/testing` and the pytest fixture. docs/guides/testing.md describes its lines of JSON.
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -188,10 +188,10 @@ function* checkOwnView({ id, report, failedProbes, disk }: BrokerView): Generato
 function fencedAdvice(isUnderWay: boolean, hasController: boolean): string {
   // Only a majority can restore the broker's votes. Without one, a restart could discard the newest remaining copy.
   if (!hasController)
-    return 'Do not restart it until the other brokers have a majority. If they are lost, see docs/recovery.md#recovering-from-a-lost-majority.'
+    return 'Do not restart it until the other brokers have a majority. If they are lost, see docs/guides/recovery.md#recovering-from-a-lost-majority.'
   return isUnderWay
-    ? 'Leave it running. It votes again when it has caught up (docs/recovery.md#replacing-a-disk).'
-    : 'Restart it once every partition has a majority without it. It copies the data from the other brokers and then votes again (docs/recovery.md#replacing-a-disk).'
+    ? 'Leave it running. It votes again when it has caught up (docs/guides/recovery.md#replacing-a-disk).'
+    : 'Restart it once every partition has a majority without it. It copies the data from the other brokers and then votes again (docs/guides/recovery.md#replacing-a-disk).'
 }
 
 /** Removes a final period, so that the reason fits into another sentence. */

@@ -81,7 +81,7 @@ function checkStore(folder: string, broker: number | undefined): Finding {
   const hasIdentity = existsSync(join(folder, 'store.json'))
   const hasJournal = existsSync(join(folder, 'journal'))
   const restore =
-    'Move this folder away and start the broker. It rejoins with an empty store (docs/recovery.md#replacing-a-disk).'
+    'Move this folder away and start the broker. It rejoins with an empty store (docs/guides/recovery.md#replacing-a-disk).'
   if (!hasJournal) return problem('folder', `${folder} has lost its journal.`, restore)
   const restart = 'Keep the folder: the next start restores the file from the journal.'
   if (!hasIdentity) return warning('folder', `${folder} has lost its store.json.`, restart)
@@ -101,7 +101,7 @@ function checkStore(folder: string, broker: number | undefined): Finding {
     return warning(
       'folder',
       `The store in ${folder} lost writes and is fenced.`,
-      'Start its broker. It copies the data from the other brokers (docs/recovery.md#replacing-a-disk).',
+      'Start its broker. It copies the data from the other brokers (docs/guides/recovery.md#replacing-a-disk).',
     )
   return ok('folder', `${folder} holds a store.`)
 }

@@ -16,9 +16,9 @@ interface SecretsView {
   readonly report?: Pick<Schemas['HealthReport'], 'fingerprints' | 'encryption' | 'certificates'> | undefined
 }
 
-const RENEW = 'Replace its files; no restart is needed (docs/encryption.md#renew-a-certificate).'
-const MOVE = 'docs/encryption.md#move-a-running-cluster-to-tls'
-const ROTATION = 'docs/encryption.md#change-the-cluster-secret'
+const RENEW = 'Replace its files; no restart is needed (docs/guides/encryption.md#renew-a-certificate).'
+const MOVE = 'docs/guides/encryption.md#move-a-running-cluster-to-tls'
+const ROTATION = 'docs/guides/encryption.md#change-the-cluster-secret'
 
 /** Checks the certificate files that a broker with these settings would load. */
 export function checkCertificateFiles(settings: TlsSettings, dialledHost?: string): Finding[] {
@@ -30,7 +30,7 @@ export function checkCertificateFiles(settings: TlsSettings, dialledHost?: strin
         loadCertificates(port, tls, port === 'internal' ? dialledHost : undefined).expiresAtMs - Date.now()
       return checkExpiry(`The ${port} certificate in ${tls.certFile}`, leftMs)
     } catch (error) {
-      const { hint = 'See docs/encryption.md.' } = error as { hint?: string }
+      const { hint = 'See docs/guides/encryption.md.' } = error as { hint?: string }
       return problem('secrets', messageOf(error), `A broker cannot start with these files. ${hint}`)
     }
   })

@@ -199,7 +199,7 @@ type Step<Pod> =
 const REPLICAS_TO_SPARE_ONE = 3
 
 /**
- * Chooses the next step of a rollout (docs/kubernetes.md#upgrading). Broken pods go first, because the new version may be their fix. A
+ * Chooses the next step of a rollout (docs/guides/kubernetes.md#upgrading). Broken pods go first, because the new version may be their fix. A
  * working pod restarts only while all others work, so a bad version stops at its first pod. If the brokers gave no report, `view` says why.
  */
 export async function nextStep<Pod extends BrokerPod>(

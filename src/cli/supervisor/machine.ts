@@ -31,7 +31,7 @@ export async function runMachine(options: MachineOptions): Promise<'stopped' | '
   if (isOnlyMachine(config))
     logger.warn(
       {},
-      'The seeds name no other machine. In a cluster of one machine, all copies of a record are lost with its disk. Take backups, or add two machines and list them in seeds (docs/processes.md#one-machine).',
+      'The seeds name no other machine. In a cluster of one machine, all copies of a record are lost with its disk. Take backups, or add two machines and list them in seeds (docs/guides/processes.md#one-machine).',
     )
   let onAllRemoved = (): void => {}
   const ended = Promise.race([stopRequested, new Promise<void>((resolve) => (onAllRemoved = resolve))])

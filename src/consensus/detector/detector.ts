@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.ts'
 import { isSamePeer, isSameSelf, type LinkView, type PeerStore, type PeerView } from '../paxos/link-view.ts'
 import type { Pulse } from './heartbeat.ts'
 
-/** The failure detector's timings, in milliseconds of the monotonic clock (docs/protocol-leaders.md#leader-election). */
+/** The failure detector's timings, in milliseconds of the monotonic clock (docs/explanation/protocol-leaders.md#leader-election). */
 export interface DetectorTuning {
   readonly heartbeatMs: number
   /** A broker that is silent for this long counts as dead. */

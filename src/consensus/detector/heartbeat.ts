@@ -1,6 +1,6 @@
 import type { BrokerId, StoreId } from '../../base/ids.ts'
 
-/** The liveness part of a heartbeat (docs/protocol-leaders.md#leader-election). */
+/** The liveness part of a heartbeat (docs/explanation/protocol-leaders.md#leader-election). */
 export interface Pulse {
   /** Random for each start of the process. */
   readonly bootId: string
@@ -28,7 +28,7 @@ export interface StoreStart {
   readonly recovered: number
 }
 
-/** The part of a heartbeat that detects lost writes (docs/protocol-disks.md#lost-writes). */
+/** The part of a heartbeat that detects lost writes (docs/explanation/protocol-disks.md#lost-writes). */
 export interface StoreReport {
   readonly storeId: StoreId
   /** What the store recovered at each of its latest startups, ending with the current one. */

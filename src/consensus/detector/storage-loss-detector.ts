@@ -18,7 +18,7 @@ export interface ReportedStore {
 }
 
 /**
- * Keeps a store that has lost durable writes from voting (docs/protocol-disks.md#lost-writes). Each broker reports what its
+ * Keeps a store that has lost durable writes from voting (docs/explanation/protocol-disks.md#lost-writes). Each broker reports what its
  * starts recovered, and its peers compare that with what it reported earlier. Does no I/O.
  */
 export class StorageLossDetector {
@@ -42,7 +42,7 @@ export class StorageLossDetector {
     this.#starts = starts
   }
 
-  /** The stores that an unsafe recovery has declared lost (docs/protocol-disks.md#unsafe-recovery). */
+  /** The stores that an unsafe recovery has declared lost (docs/explanation/protocol-disks.md#unsafe-recovery). */
   get givenUp(): ReadonlySet<StoreId> {
     return this.#seen.givenUp
   }

@@ -1,6 +1,6 @@
 import type { BrokerId } from '../../base/ids.ts'
 
-/** One attempt to lead. Ballots are compared field by field, and the broker id makes each unique (docs/protocol.md#ballots). */
+/** One attempt to lead. Ballots are compared field by field, and the broker id makes each unique (docs/explanation/protocol.md#ballots). */
 export interface Ballot {
   /** The configuration number: u32, from 1. */
   readonly config: number

@@ -38,7 +38,7 @@ export const NEVER = Infinity
 export const LEARNERS_MAX = 1_024
 
 /**
- * The state of one replica (docs/protocol.md#replica-state) and the effects of the current step. The handlers are plain
+ * The state of one replica (docs/explanation/protocol.md#replica-state) and the effects of the current step. The handlers are plain
  * functions over it. Sub-states exist only while they are needed, which keeps idle followers small.
  */
 export class Core {
@@ -226,7 +226,7 @@ export class Core {
     return !this.hasVote && !this.isLearner
   }
 
-  /** Whether this replica may promise, accept, pre-vote and campaign now (docs/protocol-disks.md#may-this-replica-vote). */
+  /** Whether this replica may promise, accept, pre-vote and campaign now (docs/explanation/protocol-disks.md#may-this-replica-vote). */
   get isVoter(): boolean {
     return (
       this.hasVote &&

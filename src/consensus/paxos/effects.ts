@@ -47,12 +47,12 @@ export type PaxosEvent =
   | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }
   /** Asks the leader to step down, for example because its broker is draining. */
   | { readonly kind: 'resign' }
-  /** Asks the leader to hand over to another voter (docs/protocol-leaders.md#leader-transfer). */
+  /** Asks the leader to hand over to another voter (docs/explanation/protocol-leaders.md#leader-transfer). */
   | { readonly kind: 'transfer'; readonly token: number; readonly to: BrokerId }
   /** The store found these entries corrupt, or its journal has lost the newest `StateRecord` (ballots and configuration). */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
-   * Requests a configuration with these voters (docs/protocol-leaders.md#reconfiguration). With `after`, the request is valid only in the
+   * Requests a configuration with these voters (docs/explanation/protocol-leaders.md#reconfiguration). With `after`, the request is valid only in the
    * configuration of that number. It then starts a new one even if the voters stay the same, which invalidates earlier requests.
    */
   | {
@@ -78,7 +78,7 @@ export type PaxosEvent =
       readonly since?: number | undefined
     }
   /**
-   * The state of the state machine right after the TRIM entry at `slot` (docs/protocol-leaders.md#trimming). The host should
+   * The state of the state machine right after the TRIM entry at `slot` (docs/explanation/protocol-leaders.md#trimming). The host should
    * report this for each TRIM entry. Skipping one only keeps the log longer.
    */
   | {
@@ -136,7 +136,7 @@ export type ReconfigureRefusal =
   | 'not-enough-in-sync'
   | 'invalid'
 
-/** What the host must do, in order. docs/protocol.md#effects lists the host's duties, on which safety depends. */
+/** What the host must do, in order. docs/explanation/protocol.md#effects lists the host's duties, on which safety depends. */
 export type Effect =
   /**
    * Write atomically, and sync. Ids count from 1 per group after each start. With these writes, the log is chosen up to `known`. The host

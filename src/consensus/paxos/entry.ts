@@ -17,7 +17,7 @@ export interface ChainedFields {
 const scratch = new Uint8Array(31)
 const view = new DataView(scratch.buffer)
 
-/** crc32 over (chain before, slot, origin, kind, recordCount, crc of the body), big-endian, 31 bytes (docs/protocol.md#ballots). */
+/** crc32 over (chain before, slot, origin, kind, recordCount, crc of the body), big-endian, 31 bytes (docs/explanation/protocol.md#ballots). */
 export function chainOf(chainBefore: number, facts: ChainedFields, checksum: Checksum): number {
   view.setUint32(0, chainBefore)
   view.setUint32(4, Math.floor(facts.slot / 2 ** 32))

@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.ts'
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts'
 import type { Entry, Role } from './state.ts'
 
-/** The state that the invariants refer to. The labels I1 to I8 are defined in docs/protocol.md#invariants. */
+/** The state that the invariants refer to. The labels I1 to I8 are defined in docs/explanation/protocol.md#invariants. */
 export interface Watched {
   readonly promised: Ballot
   readonly acceptedBallot: Ballot

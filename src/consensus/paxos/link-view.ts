@@ -1,6 +1,6 @@
 import type { BrokerId, StoreId } from '../../base/ids.ts'
 
-/** The failure detector's view of the brokers (docs/protocol-leaders.md#leader-election). Unlisted brokers count as dead. */
+/** The failure detector's view of the brokers (docs/explanation/protocol-leaders.md#leader-election). Unlisted brokers count as dead. */
 export interface LinkView {
   /** The local disk is stalled, so this replica neither campaigns nor keeps leading. */
   readonly selfStalled: boolean

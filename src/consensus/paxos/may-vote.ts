@@ -2,7 +2,7 @@ import type { BrokerId, StoreId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
 import type { Configuration } from './state.ts'
 
-/** What this process knows about the integrity of its store (docs/protocol-disks.md#lost-writes). */
+/** What this process knows about the integrity of its store (docs/explanation/protocol-disks.md#lost-writes). */
 export interface StoreStatus {
   /** The store has lost durable writes and never votes again. */
   readonly isFenced: boolean
@@ -15,7 +15,7 @@ export interface StoreStatus {
 /**
  * Whether enough voters to form a majority with this store have confirmed that it lost no writes. A dead minority therefore blocks nothing.
  * Only stores that hold a vote count, because a replacement store may know nothing of earlier writes. See
- * docs/protocol-disks.md#may-this-replica-vote for the other conditions.
+ * docs/explanation/protocol-disks.md#may-this-replica-vote for the other conditions.
  */
 export function mayVote(self: BrokerId, configuration: Configuration, storeStatus: StoreStatus): boolean {
   if (storeStatus.isFenced) return false

@@ -3,7 +3,7 @@ import type { Ballot } from './ballot.ts'
 import type { Checkpoint, Entry } from './state.ts'
 
 /**
- * The messages between the replicas of a group (docs/protocol.md#messages). The envelope carries sender, receiver and
+ * The messages between the replicas of a group (docs/explanation/protocol.md#messages). The envelope carries sender, receiver and
  * group. `commit` is always the sender's commit index.
  */
 export type Message =
@@ -172,14 +172,14 @@ export interface ReadAck {
   readonly readId: number
 }
 
-/** Asks a follower that holds the leader's whole log to campaign now (docs/protocol-leaders.md#leader-transfer). */
+/** Asks a follower that holds the leader's whole log to campaign now (docs/explanation/protocol-leaders.md#leader-transfer). */
 export interface TransferNow {
   readonly kind: 'transferNow'
   readonly ballot: Ballot
   readonly lastSlot: Slot
   readonly transferId: number
 }
-/** Requests a copy of exactly this entry, chosen or not (docs/protocol-disks.md#repair). */
+/** Requests a copy of exactly this entry, chosen or not (docs/explanation/protocol-disks.md#repair). */
 export interface RepairRequest {
   readonly kind: 'repairRequest'
   readonly slot: Slot

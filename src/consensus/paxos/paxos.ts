@@ -49,7 +49,7 @@ const NON_VOTING_MESSAGES: ReadonlySet<MessageKind> = new Set([
 ])
 
 /**
- * One replica of one group, as a deterministic state machine without I/O (docs/protocol.md#effects). The host passes
+ * One replica of one group, as a deterministic state machine without I/O (docs/explanation/protocol.md#effects). The host passes
  * one event at a time and performs the effects in order.
  */
 export class Paxos {
@@ -354,7 +354,7 @@ export class Paxos {
     return this.#core.checkpoints
   }
 
-  /** Whether this replica leads and has committed the log that it adopted at its election (docs/protocol-leaders.md#reads). */
+  /** Whether this replica leads and has committed the log that it adopted at its election (docs/explanation/protocol-leaders.md#reads). */
   get canServeReads(): boolean {
     return hasPassedBarrier(this.#core)
   }

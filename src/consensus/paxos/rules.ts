@@ -23,14 +23,14 @@ export interface LogPart {
  * test can replace one with a wrong version and show that the damage is detected (see test/sim/core/mutants).
  */
 export class Rules {
-  /** Any two quorums must share a voter (docs/protocol.md#quorums). */
+  /** Any two quorums must share a voter (docs/explanation/protocol.md#quorums). */
   quorum(voterCount: number): number {
     return majority(voterCount)
   }
 
   /**
    * Whether phase 1 prefers log `a` to `b` (Lamport's P2c). The higher accepted ballot wins, and length only breaks ties: a longer log of
-   * an older ballot may lack entries that were chosen since (docs/protocol.md#prepare).
+   * an older ballot may lack entries that were chosen since (docs/explanation/protocol.md#prepare).
    */
   holdsMore(a: LogExtent, b: LogExtent): boolean {
     const order = compareBallots(a.accepted, b.accepted)
@@ -38,7 +38,7 @@ export class Rules {
   }
 
   /**
-   * The persist that a message waits for. A crash must not take back a vote that was sent (docs/protocol.md#messages).
+   * The persist that a message waits for. A crash must not take back a vote that was sent (docs/explanation/protocol.md#messages).
    */
   sendAfter(_what: 'prepare' | 'promise' | 'accepted', persistId: number): number {
     return persistId
@@ -46,7 +46,7 @@ export class Rules {
 
   /**
    * The entries to send in an AcceptSync: all of them, because a follower must adopt the new leader's log at once. A partial log under the
-   * new ballot would win the next phase 1 against a complete one (docs/protocol.md#accept).
+   * new ballot would win the next phase 1 against a complete one (docs/explanation/protocol.md#accept).
    */
   adoptionEntries(entries: readonly Entry[]): readonly Entry[] {
     return entries
@@ -54,7 +54,7 @@ export class Rules {
 
   /**
    * Whether a leader's message contradicts a chosen entry, which means that its ballot is superseded
-   * (docs/protocol.md#accept). A chain value covers all earlier slots, so comparing the highest shared slot is enough.
+   * (docs/explanation/protocol.md#accept). A chain value covers all earlier slots, so comparing the highest shared slot is enough.
    */
   contradictsChosen(log: ReplicaLog, part: LogPart): boolean {
     const top = Math.min(part.base + part.entries.length, log.known)
@@ -70,7 +70,7 @@ export class Rules {
 
   /**
    * The last slot to report in a promise, or undefined if the promise must not count. A damaged entry above the commit
-   * index may be chosen, so reporting a shorter log could lose it (docs/protocol-disks.md#repair).
+   * index may be chosen, so reporting a shorter log could lose it (docs/explanation/protocol-disks.md#repair).
    */
   promisable(log: ReplicaLog): Slot | undefined {
     return log.isAbstaining ? undefined : log.lastSlot
@@ -89,26 +89,26 @@ export class Rules {
 
   /**
    * Whether the replica may vote in this configuration. A replica that was deleted and recreated has forgotten the promises that it made in
-   * configurations up to `minConfiguration` (docs/protocol-leaders.md#reconfiguration).
+   * configurations up to `minConfiguration` (docs/explanation/protocol-leaders.md#reconfiguration).
    */
   votesIn(configuration: number, minConfiguration: number): boolean {
     return configuration > minConfiguration
   }
 
-  /** A vote belongs to a store. Another store of the same broker lacks its promises (docs/protocol-disks.md#lost-writes). */
+  /** A vote belongs to a store. Another store of the same broker lacks its promises (docs/explanation/protocol-disks.md#lost-writes). */
   isVoteOf(voter: ReplicaId, replica: ReplicaId): boolean {
     return sameReplica(voter, replica)
   }
 
   /**
    * The highest slot known to be chosen after a restart. Being in a configuration implies that its stop-sign, at
-   * `fromSlot`, is chosen (docs/protocol-leaders.md#reconfiguration).
+   * `fromSlot`, is chosen (docs/explanation/protocol-leaders.md#reconfiguration).
    */
   knownChosen({ commit, known = commit }: Pick<RecoveredState, 'commit' | 'known'>, fromSlot: Slot): Slot {
     return Math.max(commit, known, fromSlot) as Slot
   }
 
-  /** A leader transfer is valid only while the target's log ends at the expected slot (docs/protocol-leaders.md#leader-transfer). */
+  /** A leader transfer is valid only while the target's log ends at the expected slot (docs/explanation/protocol-leaders.md#leader-transfer). */
   matchesTransfer(expectedLastSlot: Slot, lastSlot: Slot): boolean {
     return expectedLastSlot === lastSlot
   }
@@ -119,7 +119,7 @@ export class Rules {
   }
 
   /**
-   * Decides what a received checkpoint does to the log (docs/protocol.md#synchronize). A late or duplicate one, which covers only committed
+   * Decides what a received checkpoint does to the log (docs/explanation/protocol.md#synchronize). A late or duplicate one, which covers only committed
    * slots, is ignored. Local entries above it stay only if the chain values match; otherwise they were never chosen.
    */
   judgeReset(log: ReplicaLog, checkpoint: Checkpoint): 'ignore' | 'keep-tail' | 'drop-tail' {
@@ -130,7 +130,7 @@ export class Rules {
 
   /**
    * Which local entries to keep above chosen entries fetched from a peer (invariant I5). Normally all, as a leader may have counted them.
-   * None if a fetched entry differs from the local one: nothing built on that can be chosen (docs/protocol.md#synchronize).
+   * None if a fetched entry differs from the local one: nothing built on that can be chosen (docs/explanation/protocol.md#synchronize).
    */
   keptAboveLearned(above: readonly Entry[], differs: boolean): readonly Entry[] {
     return differs ? [] : above

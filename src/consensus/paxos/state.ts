@@ -5,7 +5,7 @@ import { NO_BALLOT, type Ballot } from './ballot.ts'
 export const ENTRY_KIND = { DATA: 1, NOOP: 2, TRIM: 3, STOPSIGN: 5 } as const
 export type EntryKind = (typeof ENTRY_KIND)[keyof typeof ENTRY_KIND]
 
-/** The immutable value of one slot (docs/protocol.md#ballots). */
+/** The immutable value of one slot (docs/explanation/protocol.md#ballots). */
 export interface Entry {
   readonly slot: Slot
   readonly kind: EntryKind
@@ -45,7 +45,7 @@ export interface MachineFacts {
 }
 
 /**
- * Replaces the log below `slot` (docs/protocol-leaders.md#trimming). It is created by applying the TRIM entry at slot-1. The
+ * Replaces the log below `slot` (docs/explanation/protocol-leaders.md#trimming). It is created by applying the TRIM entry at slot-1. The
  * state machine's rows are stored separately, in `partCount` opaque parts.
  */
 export interface Checkpoint extends MachineFacts {
@@ -58,7 +58,7 @@ export interface Checkpoint extends MachineFacts {
 }
 
 /**
- * A replica's durable state except its entries, always written whole (docs/protocol.md#replica-state). At replay it
+ * A replica's durable state except its entries, always written whole (docs/explanation/protocol.md#replica-state). At replay it
  * truncates the log to [logStart.slot, lastSlot].
  */
 export interface StateRecord {
@@ -75,7 +75,7 @@ export interface StateRecord {
   readonly lastSlot: Slot
 }
 
-/** Identifies a corrupt entry well enough to verify a copy of it (docs/protocol-disks.md#repair). */
+/** Identifies a corrupt entry well enough to verify a copy of it (docs/explanation/protocol-disks.md#repair). */
 export interface DamagedEntry {
   readonly slot: Slot
   readonly origin: Ballot

@@ -3,7 +3,7 @@ import type { Ballot } from './ballot.ts'
 import type { Promised } from './messages.ts'
 import type { Checkpoint, Configuration, Entry } from './state.ts'
 
-/** A pre-vote in progress (docs/protocol-leaders.md#leader-election). */
+/** A pre-vote in progress (docs/explanation/protocol-leaders.md#leader-election). */
 export interface PreVoteRound {
   readonly attempt: number
   readonly granted: Set<BrokerId>
@@ -11,7 +11,7 @@ export interface PreVoteRound {
   readonly deadlineMs: number
 }
 
-/** Phase 1 in progress (docs/protocol.md#prepare). */
+/** Phase 1 in progress (docs/explanation/protocol.md#prepare). */
 export interface Candidacy {
   readonly ballot: Ballot
   /** The persist of the candidate's own promise. Prepares wait for it, and the promise counts only afterwards. */
@@ -41,7 +41,7 @@ export type PeerState = 'preparing' | 'syncing' | 'pulling' | 'synced'
 export interface Peer {
   readonly broker: BrokerId
   state: PeerState
-  /** The last slot at which the voter's log is known to match the leader's before AcceptSync (docs/protocol.md#accept). */
+  /** The last slot at which the voter's log is known to match the leader's before AcceptSync (docs/explanation/protocol.md#accept). */
   base: Slot
   /** The last slot that the voter has durably accepted at this ballot. */
   accepted: Slot
@@ -61,7 +61,7 @@ export interface Peer {
   isInSync: boolean
 }
 
-/** A linearizable read that waits for a majority to confirm the leader (docs/protocol-leaders.md#reads). */
+/** A linearizable read that waits for a majority to confirm the leader (docs/explanation/protocol-leaders.md#reads). */
 export interface WaitingRead {
   readonly token: number
   /** The commit index when the read arrived. */
@@ -85,7 +85,7 @@ export interface CommitTime {
   readonly atMs: number
 }
 
-/** A leader transfer in progress (docs/protocol-leaders.md#leader-transfer). */
+/** A leader transfer in progress (docs/explanation/protocol-leaders.md#leader-transfer). */
 export interface Transfer {
   readonly to: BrokerId
   readonly id: number
@@ -142,7 +142,7 @@ export interface ReconfigureRequest {
   readonly voters: readonly ReplicaId[]
 }
 
-/** A catch-up in progress (docs/protocol.md#synchronize). */
+/** A catch-up in progress (docs/explanation/protocol.md#synchronize). */
 export interface Pull {
   from: BrokerId
   /** The commit index to reach. */

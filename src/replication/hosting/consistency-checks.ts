@@ -75,7 +75,7 @@ interface Dispute extends Divergence {
 }
 
 /**
- * Compares this broker's replicas with the other voters (I4 and I7 in docs/protocol.md#invariants), and notifies
+ * Compares this broker's replicas with the other voters (I4 and I7 in docs/explanation/protocol.md#invariants), and notifies
  * replicas that are behind. Only `applied` may be called while a replica is in the middle of a step. Memory is bounded
  * by the hosted groups and their voters.
  */

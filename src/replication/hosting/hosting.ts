@@ -215,7 +215,7 @@ export class Hosting {
 
   /**
    * Deletes a replica that is no longer placed here. A later replica won't remember its promises, so it may vote only in newer
-   * configurations (docs/protocol-leaders.md#reconfiguration).
+   * configurations (docs/explanation/protocol-leaders.md#reconfiguration).
    */
   #retire({ group, configuration }: PartitionPlacement): void {
     if (!this.#isMetadataCurrent) return

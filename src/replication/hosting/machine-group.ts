@@ -79,7 +79,7 @@ const INTERVAL_BYTES = 32 * 1024 * 1024
 const PROPOSE_TIMEOUT_MS = 5_000
 
 /**
- * Bounds the log of a state machine whose `allRows` hold its whole state (docs/protocol-leaders.md#trimming). Each TRIM entry
+ * Bounds the log of a state machine whose `allRows` hold its whole state (docs/explanation/protocol-leaders.md#trimming). Each TRIM entry
  * takes a checkpoint and drops the log before the previous one, so a replica that lags by less than one interval still
  * catches up from the log. Any other replica is reset to a checkpoint: the owner must handle `wasReset`.
  */

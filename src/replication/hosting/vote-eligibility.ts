@@ -26,7 +26,7 @@ export interface VoteEligibilityOptions {
 }
 
 /**
- * Decides whether this broker's store may vote (docs/protocol-disks.md#lost-writes). Persists the state of the storage loss
+ * Decides whether this broker's store may vote (docs/explanation/protocol-disks.md#lost-writes). Persists the state of the storage loss
  * detector across restarts, and fences a store that has lost writes.
  */
 export class VoteEligibility {

@@ -144,7 +144,7 @@ export class Replica<Result> implements LoopTask {
 
   /**
    * Resolves when a configuration with these voters is in effect. Proposals wait meanwhile. Removed voters must keep their data until the
-   * new configuration has a leader (docs/protocol-leaders.md#reconfiguration). With `after`, ends exactly that configuration, even if the
+   * new configuration has a leader (docs/explanation/protocol-leaders.md#reconfiguration). With `after`, ends exactly that configuration, even if the
    * voters stay the same. Rejects if the core refuses the change, and with 'outcome-unknown' on a timeout.
    */
   reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number) {

@@ -7,7 +7,7 @@ import type { Message } from '../../consensus/paxos/messages.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import { DamagedEntryError, DamagedIndexError, TrimmedSlotError } from '../storage/storage-errors.ts'
 
-/** The size limit of the entries in one SyncChunk (docs/protocol.md#synchronize). */
+/** The size limit of the entries in one SyncChunk (docs/explanation/protocol.md#synchronize). */
 export const SYNC_CHUNK_BYTES_MAX = 1024 * 1024
 
 type Request = Extract<Effect, { kind: 'serve' | 'serveReset' | 'serveRepair' }>

@@ -38,7 +38,7 @@ export interface BatchLocation {
   readonly appendedAtMs: number
 }
 
-/** A state machine's changes up to `slot`. The index stores them atomically (docs/protocol.md#replica-state). */
+/** A state machine's changes up to `slot`. The index stores them atomically (docs/explanation/protocol.md#replica-state). */
 export interface AppliedState {
   readonly group: GroupId
   readonly slot: Slot
@@ -130,7 +130,7 @@ export interface LogStore {
   recover(): Promise<readonly RecoveredGroup[]>
   /**
    * Writes a startup record. Call it once, after `recover` and before the first vote: records that a killed process
-   * left in the page cache become durable only with a later synced write (docs/protocol-disks.md#lost-writes).
+   * left in the page cache become durable only with a later synced write (docs/explanation/protocol-disks.md#lost-writes).
    */
   begin(): Promise<void>
   /** The rows of a group's state machine as of its `applied.slot`, in key order. */
@@ -151,7 +151,7 @@ export interface LogStore {
   deleteGroup(group: GroupId): Promise<void>
   /**
    * Like `deleteGroup`, but the broker may host the group again later. The new replica may vote only above `minConfiguration` (at least 1),
-   * and must store that limit in its first write (docs/protocol-leaders.md#reconfiguration).
+   * and must store that limit in its first write (docs/explanation/protocol-leaders.md#reconfiguration).
    */
   retireGroup(group: GroupId, minConfiguration: number): Promise<void>
 

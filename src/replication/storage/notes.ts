@@ -6,7 +6,7 @@ import { jsonFieldsOf } from '../../base/json.ts'
 import { exists, readText, replaceFile } from './folder.ts'
 
 /**
- * Small files next to the journal (docs/protocol-disks.md#lost-writes):
+ * Small files next to the journal (docs/explanation/protocol-disks.md#lost-writes):
  * - `clean`: the last LSN at a clean shutdown.
  * - `seen`: the positions that peers reported for their stores.
  * - `starts`: the positions recovered by the latest startups.

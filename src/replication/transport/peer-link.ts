@@ -251,7 +251,7 @@ export class PeerLink {
 
 /**
  * Distinguishes a dead process from a silent one. The peer is dead after two consecutive refused connections with no
- * data received since the first (docs/protocol-leaders.md#leader-election). The caller spaces the attempts 50 ms apart.
+ * data received since the first (docs/explanation/protocol-leaders.md#leader-election). The caller spaces the attempts 50 ms apart.
  */
 export class RefusalWatch {
   #firstAtMs: number | undefined

@@ -55,7 +55,7 @@ export interface TransportHandlers {
   onMessage(from: BrokerId, group: GroupId, message: Message): void
   onHeartbeat(from: BrokerId, heartbeat: Heartbeat): void
   onDigest(from: BrokerId, digest: Digest): void
-  /** The peer's process is dead: it refused two connections in a row (docs/protocol-leaders.md#leader-election). */
+  /** The peer's process is dead: it refused two connections in a row (docs/explanation/protocol-leaders.md#leader-election). */
   onRefused(peer: BrokerId): void
   /** Called when a link becomes blocked (heartbeats reach the peer, but another lane cannot be opened), and when it recovers. */
   onBlocked?(peer: BrokerId, isBlocked: boolean): void

@@ -214,7 +214,7 @@ export function neededEnd(fromOffset: number, freshness: Freshness | undefined):
 }
 
 /**
- * Resolves when the local replica may serve the read (docs/protocol-leaders.md#reads). A deposed leader knows only an old end of the log,
+ * Resolves when the local replica may serve the read (docs/explanation/protocol-leaders.md#reads). A deposed leader knows only an old end of the log,
  * so a quorum must confirm the leader before it reports 'offset-out-of-range', or that a transaction is still open.
  */
 export async function freshEnough(

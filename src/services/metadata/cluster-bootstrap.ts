@@ -47,7 +47,7 @@ const BACKOFF_STEP_MS = 10
 const QUIET_ROUNDS = 25
 
 /**
- * Forms a cluster from empty stores, or joins an existing one (docs/protocol-leaders.md#bootstrap). The seed with the lowest id
+ * Forms a cluster from empty stores, or joins an existing one (docs/explanation/protocol-leaders.md#bootstrap). The seed with the lowest id
  * forms it, and only if all seeds are empty. If a majority were enough, two wiped brokers could form an empty cluster
  * that overwrites the third broker's data.
  */
@@ -152,7 +152,7 @@ export class ClusterFormation {
 
   /**
    * Joins an existing cluster as a learner. This store must not vote even if its broker id does, because it does not
-   * remember the previous store's promises (docs/protocol-disks.md#lost-writes).
+   * remember the previous store's promises (docs/explanation/protocol-disks.md#lost-writes).
    */
   async #joinExisting(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options

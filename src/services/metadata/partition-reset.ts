@@ -6,7 +6,7 @@ import type { ControllerCalls } from './controller-calls.ts'
 import type { Metadata } from './machine/metadata.ts'
 import type { Topics } from './port/topics.ts'
 
-/** Resets a stopped partition of an internal topic, which an operator cannot delete (docs/recovery.md#a-stopped-partition). */
+/** Resets a stopped partition of an internal topic, which an operator cannot delete (docs/guides/recovery.md#a-stopped-partition). */
 export function partitionReset(
   { metadata, registry }: Node<Metadata>,
   controller: ControllerCalls,

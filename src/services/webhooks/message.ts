@@ -1,4 +1,4 @@
-// Builds the request that a receiver gets. docs/webhooks.md describes each header.
+// Builds the request that a receiver gets. docs/guides/webhooks.md describes each header.
 import { createHmac, randomBytes } from 'node:crypto'
 import type { OutgoingHttpHeaders } from 'node:http'
 import { VERSION } from '../../base/version.ts'

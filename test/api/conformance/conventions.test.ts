@@ -1,4 +1,4 @@
-// Checks docs/conventions.md against the API's document, the commands and the settings.
+// Checks docs/reference/conventions.md against the API's document, the commands and the settings.
 import assert from 'node:assert/strict'
 import type { Command } from 'commander'
 

@@ -13,7 +13,7 @@ test('the manual shows every group setting as it is defined', () => {
   })
   const table = `| group setting | default | range | meaning |\n|---|---|---|---|\n${rows.join('')}\n`
   assert.ok(
-    readFileSync('docs/groups-http.md', 'utf8').includes(table),
-    `docs/groups-http.md needs this table:\n${table}`,
+    readFileSync('docs/reference/group-reference.md', 'utf8').includes(table),
+    `docs/reference/group-reference.md needs this table:\n${table}`,
   )
 })

@@ -1,4 +1,4 @@
-// Checks the meaning of PUT in docs/conventions.md, for every resource that has one.
+// Checks the meaning of PUT in docs/reference/conventions.md, for every resource that has one.
 import assert from 'node:assert/strict'
 
 import { openapiDocument } from '../../../src/api/http/docs/document.ts'

@@ -12,7 +12,7 @@ test('the manual shows every topic setting as it is defined', () => {
   )
   const table = `| topic setting | default | meaning |\n|---|---|---|\n${rows.join('')}\n`
   assert.ok(
-    readFileSync('docs/topics.md', 'utf8').includes(table),
-    `docs/topics.md needs this table:\n${table}`,
+    readFileSync('docs/reference/topics.md', 'utf8').includes(table),
+    `docs/reference/topics.md needs this table:\n${table}`,
   )
 })

@@ -22,14 +22,14 @@ describe('configFields', () => {
     assert.equal(defaults.get('brokerId'), undefined)
   })
 
-  test('is documented: docs/settings.md lists every setting with its default', () => {
-    const page = readFileSync('docs/settings.md', 'utf8')
+  test('is documented: docs/reference/settings.md lists every setting with its default', () => {
+    const page = readFileSync('docs/reference/settings.md', 'utf8')
     for (const field of configFields()) {
       const row = page.split('\n').find((line) => line.startsWith(`| \`${field.path}\` |`))
-      assert.ok(row !== undefined, `docs/settings.md does not list ${field.path}.`)
+      assert.ok(row !== undefined, `docs/reference/settings.md does not list ${field.path}.`)
       assert.ok(
         row.includes(field.defaultText ?? ''),
-        `docs/settings.md has another default of ${field.path}.`,
+        `docs/reference/settings.md has another default of ${field.path}.`,
       )
     }
   })

@@ -11,7 +11,7 @@ import { test } from '../../support/runner/tiers.ts'
 import { runHere } from '../run-command.ts'
 
 const EXAMPLE = /```yaml\n([^]*?)```/
-  .exec(readFileSync('docs/apply.md', 'utf8'))![1]!
+  .exec(readFileSync('docs/guides/apply.md', 'utf8'))![1]!
   .replace('example.org', 'invalid')
 
 test('synod apply @long', async (t) => {

@@ -16,7 +16,7 @@ function prepare(at = B, log: { accepted?: typeof A; lastSlot?: number; commit?:
   return { kind: 'prepare', ballot: at, accepted, lastSlot: slot(lastSlot), commit: slot(commit) }
 }
 
-// Promise phase (Paxos Made Simple, phase 1; docs/protocol.md#prepare).
+// Promise phase (Paxos Made Simple, phase 1; docs/explanation/protocol.md#prepare).
 
 test('promise: a higher ballot is promised, and the promise leaves only when it is durable', () => {
   const replica = new LoneReplica({})
@@ -143,7 +143,7 @@ function campaignByPreVote(replica: LoneReplica): void {
   assert.equal(replica.gate, replica.persistId, 'A Prepare waits for the own promise.')
 }
 
-// Accept phase (phase 2; docs/protocol.md#accept).
+// Accept phase (phase 2; docs/explanation/protocol.md#accept).
 
 test('P1a: an Accept below the promise is rejected', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A } })
@@ -202,7 +202,7 @@ test('accept: an entry that does not link to what was learned is dropped', () =>
   assert.equal(replica.paxos.lastSlot, 2)
 })
 
-// Synchronize phase (docs/protocol.md#synchronize).
+// Synchronize phase (docs/explanation/protocol.md#synchronize).
 
 test('synchronize: an AcceptSync replaces what is not chosen, as one write with its ballot', () => {
   const replica = new LoneReplica({

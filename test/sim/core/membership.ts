@@ -193,7 +193,7 @@ export class Membership {
 
   /**
    * Deletes replicas that neither vote nor learn, at random times. This is safe once the newest configuration has had a
-   * leader, because a majority of its voters has then adopted it (docs/protocol-leaders.md#reconfiguration).
+   * leader, because a majority of its voters has then adopted it (docs/explanation/protocol-leaders.md#reconfiguration).
    */
   private dropLater(group: GroupId): void {
     const { context, random } = this

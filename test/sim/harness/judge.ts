@@ -11,7 +11,7 @@ type ClientRule =
   | 'idle'
   | 'repair'
 
-/** Protocol invariants (docs/protocol.md#invariants). They break before any client is affected. */
+/** Protocol invariants (docs/explanation/protocol.md#invariants). They break before any client is affected. */
 type ProtocolRule =
   | 'fenced'
   | 'ballot-order'

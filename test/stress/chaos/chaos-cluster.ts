@@ -32,7 +32,7 @@ interface Broker {
   child: ChildProcess | undefined
 }
 
-/** How a broker exits when its disk fails or is damaged (docs/commands.md). */
+/** How a broker exits when its disk fails or is damaged (docs/reference/commands.md). */
 const DISK_FAILED_EXIT_CODE = 73
 /** Signals with which LevelDB crashes on corrupt files. */
 const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']

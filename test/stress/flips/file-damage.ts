@@ -19,7 +19,7 @@ export interface Kind {
   readonly pattern: RegExp
   /**
    * Damage it only after a clean shutdown. After a kill, only peers can detect a lost journal tail, and only up to the
-   * last heartbeat (docs/guarantees.md).
+   * last heartbeat (docs/explanation/guarantees.md).
    */
   readonly needsStop: boolean
 }

@@ -95,7 +95,7 @@ export function spoiled(
   return random.chance(0.07) ? source.mutate(message) : message
 }
 
-/** Checks the observable part of rules 1 to 3 in docs/sessions.md, which hold whatever the client sends. */
+/** Checks the observable part of rules 1 to 3 in docs/reference/sessions.md, which hold whatever the client sends. */
 function assertRules({ frames, faults }: SessionClient): void {
   assert.deepEqual(faults, [], 'Every frame matches the API documents.')
   assert.equal(frames[0]?.type, 'welcome')

@@ -17,7 +17,7 @@ function seen({ promised, acceptedBallot, commit }: Paxos): Seen {
 }
 
 /**
- * Checks I1, I2, I5 and I6 (docs/protocol.md#invariants) on one replica for any input, and that its disk matches its
+ * Checks I1, I2, I5 and I6 (docs/explanation/protocol.md#invariants) on one replica for any input, and that its disk matches its
  * memory. The oracle builds its own copy of the disk from the replica's writes.
  */
 export class StepOracle {

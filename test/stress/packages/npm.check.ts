@@ -94,7 +94,7 @@ for (const [version, stop] of [
   })
 }
 
-test('the vitest example of docs/testing.md compiles with strict, passes, and leaves nothing behind', async (t) => {
+test('the vitest example of docs/guides/testing.md compiles with strict, passes, and leaves nothing behind', async (t) => {
   const [cwd, temporary] = [tempDir(t), tempDir(t)]
   const run = (...command: string[]) => outputOf(start(t, command, { cwd }))
   cpSync('test/stress/packages/app', cwd, { recursive: true })
@@ -107,7 +107,10 @@ test('the vitest example of docs/testing.md compiles with strict, passes, and le
     cwd,
   ])
   await run('npm', 'install', '--prefer-offline', '--no-audit', npmTarball(), join(cwd, client))
-  writeFileSync(join(cwd, 'orders.test.ts'), snippetsOf(readFileSync('docs/testing.md', 'utf8'))[0]!.code)
+  writeFileSync(
+    join(cwd, 'orders.test.ts'),
+    snippetsOf(readFileSync('docs/guides/testing.md', 'utf8'))[0]!.code,
+  )
 
   const checks = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext']
   await run(resolve('node_modules/.bin/tsc'), ...checks, 'orders.test.ts')

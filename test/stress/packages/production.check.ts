@@ -37,7 +37,7 @@ interface Laptop {
   run(script: string): Promise<string>
 }
 
-/** Three Debian machines under systemd, and a computer on which the first step of docs/production.md is done. */
+/** Three Debian machines under systemd, and a computer on which the first step of docs/tutorials/production.md is done. */
 async function withMachines(t: TestContext, body: (laptop: Laptop) => Promise<void>): Promise<void> {
   const containers = await Containers.open(
     t,
@@ -99,10 +99,10 @@ function commandsOf(page: string): string[] {
 
 const AS_ADMIN = 'export SYNOD_URL=https://10.0.0.2:8080 SYNOD_CA_FILE=tls/ca.pem SYNOD_API_KEY_FILE=ops.key'
 
-check('docs/production.md leads to a cluster that a browser can use', (t) =>
+check('docs/tutorials/production.md leads to a cluster that a browser can use', (t) =>
   withMachines(t, async (laptop) => {
     assert.match(
-      await laptop.run(commandsOf('docs/production.md').slice(1).join('')),
+      await laptop.run(commandsOf('docs/tutorials/production.md').slice(1).join('')),
       /"hello"[^]*"still here"/,
     )
     const browser = await chromium.launch({ executablePath: laptop.browser, args: ['--no-sandbox'] })
@@ -125,10 +125,10 @@ check('docs/production.md leads to a cluster that a browser can use', (t) =>
 )
 
 check(
-  'docs/single-broker.md sets up a broker, restores it, and grows it to three that survive its loss',
+  'docs/guides/single-broker.md sets up a broker, restores it, and grows it to three that survive its loss',
   (t) =>
     withMachines(t, async (laptop) => {
-      await laptop.run(commandsOf('docs/single-broker.md').join(''))
+      await laptop.run(commandsOf('docs/guides/single-broker.md').join(''))
       const afterLoss = `${AS_ADMIN}
       ssh root@10.0.0.1 systemctl stop synod
       echo 'the second order' | synod produce orders

@@ -41,7 +41,7 @@ test('while attackers fill a pool, a modest key, a probe and an administrator ar
       readFileSync(join(cluster.folder, 'broker-1.log'), 'utf8'),
       /of API key \w+ has used up its share of the pool 'bodies'/,
     )
-    const manual = readFileSync('docs/limits.md', 'utf8')
+    const manual = readFileSync('docs/reference/limits.md', 'utf8')
     const pools = [...(await siege.pools('capacity')).keys()].map((pool) => pool.replace(/\d+$/, 'N'))
     assert.deepEqual(
       pools.filter((pool) => !manual.includes(`\`${pool}\``)),

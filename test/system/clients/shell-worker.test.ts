@@ -9,7 +9,7 @@ import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { createTopic, produce } from '../api.ts'
 
-const LOOP = /^G=localhost:8080.*?^done$/ms.exec(readFileSync('docs/groups.md', 'utf8'))![0]
+const LOOP = /^G=localhost:8080.*?^done$/ms.exec(readFileSync('docs/tutorials/groups.md', 'utf8'))![0]
 const GROUP = '/v1/topics/orders/groups/shell'
 /** The job 'flaky' fails once. The job 'kill PID' kills the broker before the worker can acknowledge it. */
 const SEND_MAIL = `#!/bin/sh

@@ -1,4 +1,4 @@
-// The ways out of "A stopped partition" in docs/recovery.md.
+// The ways out of "A stopped partition" in docs/guides/recovery.md.
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { Entry } from '../../../src/replication/replica/state-machine.ts'

@@ -33,8 +33,8 @@ describe('synod', () => {
     assert.ok(out.includes(EXIT_CODES_TEXT))
   })
 
-  test('documents every exit code in its help and in docs/commands.md', () => {
-    const page = readFileSync('docs/commands.md', 'utf8')
+  test('documents every exit code in its help and in docs/reference/commands.md', () => {
+    const page = readFileSync('docs/reference/commands.md', 'utf8')
     for (const code of Object.values(EXIT)) {
       assert.match(EXIT_CODES_TEXT, new RegExp(`^  ${code} `, 'm'))
       assert.match(page, new RegExp(`^\\| ${code} \\|`, 'm'))

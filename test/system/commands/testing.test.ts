@@ -1,4 +1,4 @@
-// `synod/testing`, as the package ships it. test/stress/packages runs the example of docs/testing.md.
+// `synod/testing`, as the package ships it. test/stress/packages runs the example of docs/guides/testing.md.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -40,7 +40,7 @@ test('examples/customer-page shows each customer their own orders, old and new',
   await later.getByText('403: The request needs the grant read:orders/grace').waitFor()
 })
 
-test('docs/browsers.md encodes a key as that example does', () => {
+test('docs/guides/browsers.md encodes a key as that example does', () => {
   const [line] = /^const encodeKey.*$/m.exec(readFileSync(SERVER, 'utf8'))!
-  assert.ok(readFileSync('docs/browsers.md', 'utf8').includes(line))
+  assert.ok(readFileSync('docs/guides/browsers.md', 'utf8').includes(line))
 })

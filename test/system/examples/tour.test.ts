@@ -8,17 +8,21 @@ import { snippetsOf } from '../../docs/snippets.ts'
 /** The snippets need curl and the standard POSIX tools. */
 const without = process.platform === 'win32' ? 'The tour is for a POSIX shell.' : false
 
-test('docs/tour.md does what it shows, from the first line to the last', { skip: without }, async (t) => {
-  const snippets = snippetsOf(readFileSync('docs/tour.md', 'utf8'))
-  assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
-  const reader = new Reader(t)
-  for (const snippet of snippets) {
-    assert.ok(snippet.shown !== undefined, `Line ${snippet.line} shows no answer.`)
-    await reader.follow(snippet)
-  }
-  await followExamples(reader, 'typescript')
-  await reader.stop()
-})
+test(
+  'docs/tutorials/tour.md does what it shows, from the first line to the last',
+  { skip: without },
+  async (t) => {
+    const snippets = snippetsOf(readFileSync('docs/tutorials/tour.md', 'utf8'))
+    assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
+    const reader = new Reader(t)
+    for (const snippet of snippets) {
+      assert.ok(snippet.shown !== undefined, `Line ${snippet.line} shows no answer.`)
+      await reader.follow(snippet)
+    }
+    await followExamples(reader, 'typescript')
+    await reader.stop()
+  },
+)
 
 test('the snippets of README.md work as written', { skip: without }, async (t) => {
   const snippets = snippetsOf(readFileSync('README.md', 'utf8'))
@@ -31,10 +35,10 @@ test('the snippets of README.md work as written', { skip: without }, async (t) =
 })
 
 test(
-  'the snippets of docs/groups.md, keys.md and transactions.md work as written',
+  'the snippets of docs/tutorials/groups.md, latest-values.md and transactions.md work as written',
   { skip: without },
   async (t) => {
-    const snippets = ['groups', 'keys', 'transactions'].flatMap((page) =>
+    const snippets = ['tutorials/groups', 'guides/latest-values', 'guides/transactions'].flatMap((page) =>
       snippetsOf(readFileSync(`docs/${page}.md`, 'utf8')),
     )
     assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
@@ -45,42 +49,47 @@ test(
   },
 )
 
-test('the snippets of docs/selecting.md work as written', { skip: without }, async (t) => {
-  const snippets = snippetsOf(readFileSync('docs/selecting.md', 'utf8'))
+test('the snippets of docs/guides/selecting.md work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/guides/selecting.md', 'utf8'))
   assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
   const reader = new Reader(t)
   for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
   await reader.stop()
 })
 
-test('docs/shippers.md, docs/traces.md and ship.sh work as written', { skip: without }, async (t) => {
-  const snippets = ['shippers', 'traces'].flatMap((page) =>
-    snippetsOf(readFileSync(`docs/${page}.md`, 'utf8'), ['sh']),
-  )
-  assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
-  const reader = new Reader(t)
-  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
-  const code = `cat > ship.sh <<'END'\n${readFileSync('examples/curl/ship.sh', 'utf8')}END
+test(
+  'docs/guides/log-shippers.md, docs/guides/traces.md and ship.sh work as written',
+  { skip: without },
+  async (t) => {
+    const snippets = ['guides/log-shippers', 'guides/traces'].flatMap((page) =>
+      snippetsOf(readFileSync(`docs/${page}.md`, 'utf8'), ['sh']),
+    )
+    assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
+    const reader = new Reader(t)
+    for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets])
+      await reader.follow(snippet)
+    const code = `cat > ship.sh <<'END'\n${readFileSync('examples/curl/ship.sh', 'utf8')}END
 seq 12000 > long.log && sh ship.sh long.log >/dev/null && sh ship.sh long.log
 curl -s 'localhost:8080/v1/topics/logs/partitions/0/records?from=latest'\n`
-  const shown =
-    '{"accepted":10000,"splitLines":0,"duplicate":true}\n{"accepted":2000,"splitLines":0,"duplicate":true}\n{…"highWatermark":12004…}'
-  await reader.follow({ language: 'sh', code, line: 1, shown })
-  await reader.stop()
-})
+    const shown =
+      '{"accepted":10000,"splitLines":0,"duplicate":true}\n{"accepted":2000,"splitLines":0,"duplicate":true}\n{…"highWatermark":12004…}'
+    await reader.follow({ language: 'sh', code, line: 1, shown })
+    await reader.stop()
+  },
+)
 
-test('the first commands of docs/backup.md and docs/copies.md work as written', async (t) => {
-  const snippets = snippetsOf(readFileSync('docs/backup.md', 'utf8'))
+test('the first commands of docs/guides/backup.md and docs/internals/backup-api.md work as written', async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/guides/backup.md', 'utf8'))
   assert.match(snippets[0]?.shown ?? '', /the first order/)
-  const byHand = snippetsOf(readFileSync('docs/copies.md', 'utf8'))
+  const byHand = snippetsOf(readFileSync('docs/internals/backup-api.md', 'utf8'))
   const reader = new Reader(t)
   for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets, ...byHand])
     await reader.follow(snippet)
   await reader.stop()
 })
 
-test('docs/schedules.md and later.sh work as written', { skip: without }, async (t) => {
-  const snippets = snippetsOf(readFileSync('docs/schedules.md', 'utf8'), ['sh'])
+test('docs/guides/schedules.md and later.sh work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/guides/schedules.md', 'utf8'), ['sh'])
   assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
   const reader = new Reader(t)
   for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
@@ -95,9 +104,9 @@ test('docs/schedules.md and later.sh work as written', { skip: without }, async 
 })
 
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
-  const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
+  const created = readFileSync('docs/guides/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)
-  const earlier = ['README.md', 'docs/tour.md'].map((page) => readFileSync(page, 'utf8')).join()
+  const earlier = ['README.md', 'docs/tutorials/tour.md'].map((page) => readFileSync(page, 'utf8')).join()
   for (const topic of created)
     assert.doesNotMatch(earlier, new RegExp(`(topics/|create |produce )${topic}\\b`))
 })

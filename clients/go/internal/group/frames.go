@@ -5,7 +5,7 @@ import "time"
 // SubscriptionID names the only subscription of a session.
 const SubscriptionID = "a"
 
-// Frame has the fields of broker frames that a consumer needs. See docs/sessions.md.
+// Frame has the fields of broker frames that a consumer needs. See docs/reference/sessions.md.
 type Frame struct {
 	times
 	Type       string       `json:"type"`

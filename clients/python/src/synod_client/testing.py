@@ -1,7 +1,7 @@
 """
 Real brokers for an application's tests. For the fixture, put `pytest_plugins = ["synod_client.testing"]` into conftest.py.
 
-The brokers come from the npm package `synod`, and need Node. See docs/testing.md.
+The brokers come from the npm package `synod`, and need Node. See docs/guides/testing.md.
 """
 
 import json

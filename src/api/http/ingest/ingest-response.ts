@@ -154,7 +154,7 @@ function tooManyHeldReceipts(): SynodError {
     'batch-too-large',
     'Behind this proxy, receipts must wait for the end of the upload, and there is no room for more.',
     {
-      hint: 'Send the rest with ?receipts=false, or configure the proxy for full duplex as docs/proxies.md shows.',
+      hint: 'Send the rest with ?receipts=false, or configure the proxy for full duplex as docs/guides/proxies.md shows.',
     },
   )
 }

@@ -87,7 +87,7 @@ function duration(field: 'compactAfterMs' | 'tombstoneMs'): TopicConfigRow {
   }
 }
 
-/** Every topic setting of Kafka 4.4. docs/kafka-admin.md lists each with its effect. */
+/** Every topic setting of Kafka 4.4. docs/reference/kafka-admin.md lists each with its effect. */
 export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
   Object.entries<TopicConfigRow>({
     'retention.ms': limit('retentionMs'),

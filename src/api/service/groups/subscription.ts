@@ -26,7 +26,7 @@ export interface WorkerState extends ReadProgress {
   readonly timeoutMs: number | undefined
 }
 
-/** One subscription to a consumer group, in either mode. Always call `end`. See docs/sessions.md. */
+/** One subscription to a consumer group, in either mode. Always call `end`. See docs/reference/sessions.md. */
 export class GroupSubscription {
   readonly #worker: ConnectedWorker
   #claim: Claim | undefined

@@ -2,7 +2,7 @@ import { Pool, type PoolOptions } from '../../../base/pools/pool.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { ServiceOptions } from '../options.ts'
 
-/** The resource pools that the clients of one broker share. docs/limits.md lists every pool of a broker. */
+/** The resource pools that the clients of one broker share. docs/reference/limits.md lists every pool of a broker. */
 export type Pools = ReturnType<typeof createPools>
 
 export function createPools(options: ServiceOptions) {

@@ -20,7 +20,7 @@ import type { Candidacy } from '../volatile.ts'
  */
 const CANDIDACY_TIMEOUTS = 4
 
-/** Starts phase 1 with a ballot above all known ones (docs/protocol.md#prepare). */
+/** Starts phase 1 with a ballot above all known ones (docs/explanation/protocol.md#prepare). */
 export function campaign(core: Core): void {
   invariant(core.role === 'follower' && core.isVoter, 'Only a follower with a vote starts a campaign.')
   const { log, tuning, nowMs } = core

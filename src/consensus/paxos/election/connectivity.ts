@@ -14,7 +14,7 @@ export function bootIdOf(core: Core, broker: BrokerId): string | undefined {
   return view !== undefined && view.alive && view.bootId !== '' ? view.bootId : undefined
 }
 
-/** Whether this replica has two-way links to a quorum and a working disk (docs/protocol-leaders.md#leader-election). */
+/** Whether this replica has two-way links to a quorum and a working disk (docs/explanation/protocol-leaders.md#leader-election). */
 export function isQuorumConnected(core: Core): boolean {
   if (core.links?.selfStalled === true) return false
   let count = 1
@@ -90,7 +90,7 @@ export function rank(core: Core): number {
 /**
  * Whether a majority of the current voters has activated the configuration, or has chosen an entry in it. A retired
  * replica polls until then, and the responses show which voters still need the stop-sign
- * (docs/protocol-leaders.md#reconfiguration).
+ * (docs/explanation/protocol-leaders.md#reconfiguration).
  */
 function isConfigurationKnown(core: Core): boolean {
   const { fromSlot } = core.configuration

@@ -13,7 +13,7 @@ import type { Leadership } from '../volatile.ts'
 const WAIT_FOR_ALL_SHARE = 0.2
 
 /**
- * Starts a leader transfer (docs/protocol-leaders.md#leader-transfer). Proposals are rejected from now on, so that the target
+ * Starts a leader transfer (docs/explanation/protocol-leaders.md#leader-transfer). Proposals are rejected from now on, so that the target
  * can catch up. Emits `transferStarted` or `transferRefused` immediately.
  */
 export function onTransfer(core: Core, token: number, to: BrokerId): void {

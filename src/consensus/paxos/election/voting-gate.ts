@@ -3,7 +3,7 @@ import { forgetLeader, reconsider, stepDown } from './role.ts'
 import type { StoreStatus } from '../may-vote.ts'
 
 /**
- * Whether this replica holds a vote but may not use it (docs/protocol-disks.md#may-this-replica-vote). It then learns no
+ * Whether this replica holds a vote but may not use it (docs/explanation/protocol-disks.md#may-this-replica-vote). It then learns no
  * entries either, so that its journal remains evidence of any loss. It still serves chosen entries.
  */
 export function isSilenced(core: Core): boolean {

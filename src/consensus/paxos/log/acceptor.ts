@@ -10,7 +10,7 @@ import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
 
-/** Phase 1b: promises to reject lower ballots, and sends the entries that the candidate lacks (docs/protocol.md#prepare). */
+/** Phase 1b: promises to reject lower ballots, and sends the entries that the candidate lacks (docs/explanation/protocol.md#prepare). */
 export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   core.noteCommit(from, message.commit)
   if (!isOurs(core, from, message.ballot, message.commit)) return
@@ -94,7 +94,7 @@ export function hearsLeader(
   return true
 }
 
-/** Adopts the leader's log. The entries and the ballot become durable in one persist (docs/protocol.md#accept). */
+/** Adopts the leader's log. The entries and the ballot become durable in one persist (docs/explanation/protocol.md#accept). */
 export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): void {
   if (!hearsLeader(core, from, message, message.base + message.entries.length)) return
   if (!areLinked(core, message.entries, message.base + 1)) return
@@ -172,7 +172,7 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
 /**
  * Acknowledges the slots up to `lastSlot`, which must not exceed the end of the message being answered: later entries may have been learned
  * instead of accepted. Sends nothing if that message ended the configuration. A replica with a damaged uncommitted entry instead asks the
- * leader to resend from its commit index, which repairs the damage (docs/protocol-disks.md#repair).
+ * leader to resend from its commit index, which repairs the damage (docs/explanation/protocol-disks.md#repair).
  */
 function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return

@@ -102,7 +102,7 @@ function passes(core: Core, leadership: Leadership, peer: Peer, test: VoterTest)
   return peer.state !== 'preparing' && !isWithinMaxLag(core, leadership, peer, 1)
 }
 
-/** Whether the replica is a learner and close enough to become a voter (docs/protocol-leaders.md#reconfiguration). */
+/** Whether the replica is a learner and close enough to become a voter (docs/explanation/protocol-leaders.md#reconfiguration). */
 export function isLearnerReady(core: Core, leadership: Leadership, replica: ReplicaId): boolean {
   const learner = core.learners.find((one) => sameReplica(one.replica, replica))
   return learner !== undefined && learnerProgress(core, leadership, learner).inSync

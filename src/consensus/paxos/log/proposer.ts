@@ -10,7 +10,7 @@ import type { Accepted } from '../messages.ts'
 import { ENTRY_KIND, type Entry, type EntryKind } from '../state.ts'
 import type { Leadership } from '../volatile.ts'
 
-/** Appends as many proposals as fit, in one persist, and rejects the rest (docs/protocol.md#accept). */
+/** Appends as many proposals as fit, in one persist, and rejects the rest (docs/explanation/protocol.md#accept). */
 export function onPropose(core: Core, proposals: readonly Proposal[]): void {
   const { leadership, log } = core
   if (leadership === undefined) return reject(core, proposals, 'not-leader')
@@ -138,7 +138,7 @@ function settleInflight(peer: Leadership['peers'][number]): void {
   if (peer.next < peer.accepted) peer.next = peer.accepted
 }
 
-/** The leader counts towards the majority only once its own write is durable (docs/protocol.md#accept). */
+/** The leader counts towards the majority only once its own write is durable (docs/explanation/protocol.md#accept). */
 export function onOwnDurable(core: Core, persistId: number): void {
   const { leadership } = core
   if (leadership === undefined) return

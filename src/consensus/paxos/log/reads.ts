@@ -7,7 +7,7 @@ import type { Leadership } from '../volatile.ts'
 /** The most linearizable reads that can wait at a leader. Further reads are rejected. */
 export const WAITING_READS_MAX = 4096
 
-/** Whether this leader has committed the log it adopted. Until then its commit index may be stale (docs/protocol-leaders.md#reads). */
+/** Whether this leader has committed the log it adopted. Until then its commit index may be stale (docs/explanation/protocol-leaders.md#reads). */
 export function hasPassedBarrier(core: Core): boolean {
   return core.leadership !== undefined && core.log.commit >= core.leadership.adopted
 }

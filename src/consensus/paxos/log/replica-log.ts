@@ -86,7 +86,7 @@ export class ReplicaLog {
     return (this.#start + this.#entries.length - this.#head) as Slot
   }
 
-  /** Whether the last entry is an uncommitted stop-sign. No entry may follow it (docs/protocol-leaders.md#reconfiguration). */
+  /** Whether the last entry is an uncommitted stop-sign. No entry may follow it (docs/explanation/protocol-leaders.md#reconfiguration). */
   get endsWithStopSign(): boolean {
     const last = this.lastSlot > this.#commit ? this.#held(this.lastSlot) : undefined
     return last !== undefined && isIntact(last) && last.kind === ENTRY_KIND.STOPSIGN
@@ -105,7 +105,7 @@ export class ReplicaLog {
     return this.#known > this.#commit ? this.#known : this.#commit
   }
 
-  /** Whether an uncommitted slot is damaged, so that this replica's votes must not count (docs/protocol-disks.md#repair). */
+  /** Whether an uncommitted slot is damaged, so that this replica's votes must not count (docs/explanation/protocol-disks.md#repair). */
   get isAbstaining(): boolean {
     return this.damage.count > 0 && this.damage.firstAbove(this.#commit) !== undefined
   }

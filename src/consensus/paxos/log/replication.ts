@@ -12,7 +12,7 @@ import type { Leadership, Peer } from '../volatile.ts'
 /** The size limit of an Accept message. Only an Accept with a single entry can exceed it. */
 const ACCEPT_BYTES_MAX = 1024 * 1024
 
-/** Commits the highest slot that a quorum has durably accepted at this ballot (docs/protocol.md#accept). */
+/** Commits the highest slot that a quorum has durably accepted at this ballot (docs/explanation/protocol.md#accept). */
 export function countAccepted(core: Core, leadership: Leadership): void {
   const { log } = core
   let quorumSlot = 0
@@ -128,7 +128,7 @@ export function onPromiseToLeader(
 }
 
 /**
- * The last slot at which the voter's log certainly matches the leader's (docs/protocol.md#accept). That is at least its
+ * The last slot at which the voter's log certainly matches the leader's (docs/explanation/protocol.md#accept). That is at least its
  * commit index, because chosen entries are in the log of every later ballot.
  */
 function syncBase(leadership: Leadership, promise: Promised): Slot {
@@ -165,7 +165,7 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   }
 }
 
-/** Stops pushing to a follower that is beyond MaxLag or below the memory tail (docs/protocol.md#synchronize). */
+/** Stops pushing to a follower that is beyond MaxLag or below the memory tail (docs/explanation/protocol.md#synchronize). */
 function requirePull(core: Core, leadership: Leadership, peer: Peer): void {
   peer.state = 'pulling'
   peer.hasCaughtUp = false

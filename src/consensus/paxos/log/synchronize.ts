@@ -7,7 +7,7 @@ import { isBelowCommit, onResetBelow } from '../repair/repair.ts'
 import { preVoteDelayMs } from '../election/role.ts'
 import { receiveResetPart } from '../trim/trim.ts'
 
-/** Starts fetching chosen entries, one request at a time (docs/protocol.md#synchronize). */
+/** Starts fetching chosen entries, one request at a time (docs/explanation/protocol.md#synchronize). */
 export function pullFrom(core: Core, from: BrokerId, target: number, isRequired = false): void {
   if (from === core.self) return
   core.pull = { from, target, isRequired, isUnanswered: false, retryAtMs: NEVER }
@@ -108,7 +108,7 @@ function continuePull(core: Core, from: BrokerId, hasAdvanced: boolean): void {
   request(core)
 }
 
-/** Receives one part of a checkpoint, because the sender has trimmed the requested entries (docs/protocol.md#synchronize). */
+/** Receives one part of a checkpoint, because the sender has trimmed the requested entries (docs/explanation/protocol.md#synchronize). */
 export function onSyncReset(core: Core, from: BrokerId, message: SyncReset): void {
   core.noteCommit(from, message.checkpoint.slot - 1)
   if (isBelowCommit(core, message)) return onResetBelow(core, from, message)

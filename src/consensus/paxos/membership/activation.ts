@@ -5,7 +5,7 @@ import { stepDown } from '../election/role.ts'
 import type { Configuration } from '../state.ts'
 
 /**
- * Activates the configuration of a chosen stop-sign (docs/protocol-leaders.md#reconfiguration). One state record stores the
+ * Activates the configuration of a chosen stop-sign (docs/explanation/protocol-leaders.md#reconfiguration). One state record stores the
  * configuration, truncates the log above the stop-sign and implies that it is chosen. All votes in the new
  * configuration are written after that record.
  */

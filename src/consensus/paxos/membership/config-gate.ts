@@ -4,7 +4,7 @@ import { sendStopSign } from '../log/learner.ts'
 import { pullMore } from '../log/synchronize.ts'
 
 /**
- * Whether to handle a message of configuration `number` (docs/protocol-leaders.md#reconfiguration). If the sender's
+ * Whether to handle a message of configuration `number` (docs/explanation/protocol-leaders.md#reconfiguration). If the sender's
  * configuration is newer, pulls the missing entries. If it is older, sends the stop-sign. Both replicas must be voters.
  * `commit` is the sender's commit index.
  */

@@ -12,7 +12,7 @@ import { encodeStopSign } from './stop-sign.ts'
 import type { Activation, Leadership } from '../volatile.ts'
 
 /**
- * Appends a stop-sign with the next voters (docs/protocol-leaders.md#reconfiguration). A request for the current voters
+ * Appends a stop-sign with the next voters (docs/explanation/protocol-leaders.md#reconfiguration). A request for the current voters
  * succeeds immediately, so retrying is safe. If `after` names the current configuration, a stop-sign is appended even
  * then.
  */

@@ -21,7 +21,7 @@ export function onChooseTail(core: Core): void {
 }
 
 /**
- * Continues without a majority (docs/protocol-disks.md#unsafe-recovery): the whole local log counts as chosen, and a
+ * Continues without a majority (docs/explanation/protocol-disks.md#unsafe-recovery): the whole local log counts as chosen, and a
  * stop-sign that no majority has accepted makes this replica the only voter. The host must first ensure that the old
  * configuration can choose nothing more.
  */

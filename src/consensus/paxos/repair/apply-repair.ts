@@ -5,7 +5,7 @@ import type { Slot } from '../../../base/ids.ts'
 
 /**
  * Repairs the damaged slots that `entries` has copies of, and returns whether there were any. The chain value proves
- * that a copy is right, so the entries may come from any message (docs/protocol-disks.md#repair).
+ * that a copy is right, so the entries may come from any message (docs/explanation/protocol-disks.md#repair).
  */
 export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   const { log } = core

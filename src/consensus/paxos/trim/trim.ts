@@ -9,7 +9,7 @@ import { ENTRY_KIND, VOTERS_MAX, type Checkpoint, type Entry } from '../state.ts
 import { decodeTrim } from './trim-body.ts'
 import type { IncomingCheckpoint, OpenMark } from '../volatile.ts'
 
-/** The maximum number of checkpoints above the log's start (docs/protocol-leaders.md#trimming). */
+/** The maximum number of checkpoints above the log's start (docs/explanation/protocol-leaders.md#trimming). */
 export const CHECKPOINTS_MAX = 3
 /** Without new records, the log must grow by this much to justify another checkpoint. */
 const IDLE_BYTES_MIN = 1024 * 1024
@@ -33,7 +33,7 @@ export function noteMarks(core: Core, entries: readonly Entry[]): void {
 }
 
 /**
- * Saves the checkpoint of an applied mark (docs/protocol-leaders.md#trimming). Moves the log start to the checkpoint that the
+ * Saves the checkpoint of an applied mark (docs/explanation/protocol-leaders.md#trimming). Moves the log start to the checkpoint that the
  * mark names, or to an earlier one if this replica lacks it.
  */
 export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'checkpointed' }>): void {
@@ -195,7 +195,7 @@ function isUsable(core: Core, { checkpoint, part, rows, crc }: SyncReset): boole
 }
 
 /**
- * Restarts the log from a received checkpoint (docs/protocol.md#synchronize). The promise and the accepted ballot stay,
+ * Restarts the log from a received checkpoint (docs/explanation/protocol.md#synchronize). The promise and the accepted ballot stay,
  * unless the checkpoint brings a later configuration. That also drops the tail, because an old configuration chooses
  * nothing above its stop-sign. A kept tail is not rewritten, which would give damaged entries a valid checksum.
  */

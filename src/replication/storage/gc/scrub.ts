@@ -21,7 +21,7 @@ export interface ScrubOptions extends BackgroundPaceOptions {
 
 /**
  * Reads all live journal data, to find corruption while other replicas still have a good copy
- * (docs/protocol-disks.md#repair). It iterates over groups instead of journal keys, so it also detects missing records and
+ * (docs/explanation/protocol-disks.md#repair). It iterates over groups instead of journal keys, so it also detects missing records and
  * skips superseded ones. Reads bypass LevelDB's cache, are rate-limited, and yield to writes.
  */
 export class Scrub {

@@ -83,7 +83,7 @@ export interface DeletionRecord {
   readonly minConfiguration: number
 }
 
-/** Written at startup to make all recovered records durable (docs/protocol-disks.md#lost-writes). Belongs to no group. */
+/** Written at startup to make all recovered records durable (docs/explanation/protocol-disks.md#lost-writes). Belongs to no group. */
 export interface StartRecord {
   readonly kind: 'start'
 }

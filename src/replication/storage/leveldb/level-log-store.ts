@@ -153,7 +153,7 @@ async function openDatabase(folder: string, path: string, settings: LevelOptions
     const reason =
       error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
     const sentence = `The journal in ${folder} cannot be opened (${reason}).`
-    // Corruption is permanent, so the Paxos promises in this journal are lost (docs/protocol-disks.md#lost-writes).
+    // Corruption is permanent, so the Paxos promises in this journal are lost (docs/explanation/protocol-disks.md#lost-writes).
     if (CORRUPTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
     throw new DataFolderError(sentence, { cause: error })
   }

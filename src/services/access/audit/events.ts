@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../../base/errors.ts'
 
-/** What happened, and who caused it. docs/audit.md describes the fields. The audit log adds `time` and `broker`. */
+/** What happened, and who caused it. docs/guides/audit.md describes the fields. The audit log adds `time` and `broker`. */
 export interface AuditEvent {
   /** The `operationId` of a request, `frame:TYPE` for a session frame, or an event of the broker itself. */
   readonly event: string

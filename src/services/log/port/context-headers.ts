@@ -2,7 +2,7 @@ import type { RecordDraft } from './record.ts'
 
 const CONTEXT_NAME = /^(?:traceparent|tracestate|ce-.+)$/i
 
-/** Whether the header belongs to W3C Trace Context, or is an attribute of a CloudEvent (docs/traces.md). */
+/** Whether the header belongs to W3C Trace Context, or is an attribute of a CloudEvent (docs/guides/traces.md). */
 export function isContextHeader(name: string): boolean {
   return CONTEXT_NAME.test(name)
 }

@@ -85,7 +85,7 @@ export interface Packing {
   readonly kafkaBatch: Buffer | undefined
 }
 
-/** Makes a produce safe to retry (docs/protocol-leaders.md#deduplication). */
+/** Makes a produce safe to retry (docs/explanation/protocol-leaders.md#deduplication). */
 export type Idempotency =
   | {
       readonly kind: 'key'

@@ -67,7 +67,7 @@ function offered(
 }
 
 /**
- * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
+ * The crc32 of the record lengths and records. It must be equal for all retries (docs/explanation/protocol-leaders.md#deduplication), so it
  * ignores the case of header names, because proxies change it. It also ignores inherited
  * headers, because tracing gives each attempt its own.
  */
@@ -135,7 +135,7 @@ export interface DuplicateView {
 
 export type DuplicateVerdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
 
-/** Decides whether the batch is already stored (docs/protocol-leaders.md#deduplication). A pure function. */
+/** Decides whether the batch is already stored (docs/explanation/protocol-leaders.md#deduplication). A pure function. */
 export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return APPEND

@@ -2,7 +2,7 @@ import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../..
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { StateTable } from './state-table.ts'
 
-/** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
+/** Producers remembered per group (docs/explanation/protocol-leaders.md#deduplication). */
 export const PRODUCERS_MAX = 10_000
 /** Batches remembered per producer, and thus the number that a producer may have in flight. */
 export const REMEMBERED_BATCHES_MAX = 5
@@ -63,7 +63,7 @@ interface Duplicate {
 export const APPEND: Decision = { kind: 'append' }
 
 /**
- * Checks a producer's batch for duplicates (docs/protocol-leaders.md#deduplication). A producer may start with any epoch, and each epoch
+ * Checks a producer's batch for duplicates (docs/explanation/protocol-leaders.md#deduplication). A producer may start with any epoch, and each epoch
  * starts at sequence 0. A batch entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching
  * it is rejected, because treating it as a duplicate would silently lose records.
  */

@@ -40,7 +40,7 @@ export type AppliedBatch =
 const CONTROL: AppliedBatch = { kind: 'control' }
 
 /**
- * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
+ * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/explanation/protocol-leaders.md#deduplication).
  * Its state depends only on the log. The records themselves stay in the log.
  */
 export class RecordMachine extends RowMachine<AppliedBatch> implements DuplicateView {

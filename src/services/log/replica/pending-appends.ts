@@ -43,7 +43,7 @@ export class RunningAppends {
   }
 }
 
-/** Appends with `acks=all` that wait for all in-sync replicas (docs/protocol.md#accept). */
+/** Appends with `acks=all` that wait for all in-sync replicas (docs/explanation/protocol.md#accept). */
 export class AllInSyncAcks {
   readonly #waiters = new Waiters<number>()
   readonly #clock: Timers

@@ -33,7 +33,7 @@ interface Parts {
 }
 
 /**
- * Frees trimmed records where no TRIM entry has left a checkpoint (docs/protocol-leaders.md#trimming). It replays the log from an
+ * Frees trimmed records where no TRIM entry has left a checkpoint (docs/explanation/protocol-leaders.md#trimming). It replays the log from an
  * earlier checkpoint up to the first visible record, or to the start of the last round of compaction, and starts the log there.
  * Each replica does this on its own.
  */

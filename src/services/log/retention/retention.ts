@@ -3,7 +3,7 @@ import { CHECKPOINTS_MAX, isFurther } from '../../../consensus/paxos/trim/trim.t
 import type { Trim } from '../../../consensus/paxos/trim/trim-body.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 
-/** Checkpoints divide the retained log into this many segments (docs/protocol-leaders.md#trimming). */
+/** Checkpoints divide the retained log into this many segments (docs/explanation/protocol-leaders.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
 /** The log between two checkpoints is at least this many times the size of the state machine, which each checkpoint stores. */
@@ -39,7 +39,7 @@ export type RetentionStep =
 type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
 
 /**
- * Decides the leader's next retention step (docs/protocol-leaders.md#trimming). It trims at checkpoints, so the log
+ * Decides the leader's next retention step (docs/explanation/protocol-leaders.md#trimming). It trims at checkpoints, so the log
  * retains what the topic's settings require and up to a third more. `reached` returns the highest slot that all in-sync
  * voters have; it is called only if something can be trimmed.
  */

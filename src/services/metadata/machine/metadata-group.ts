@@ -9,7 +9,7 @@ import { changesAccess, encodeProposal, type MetadataCommand } from './commands.
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 
-/** Gives the metadata group priority and a lower lag limit: it is small, and all groups depend on it (docs/protocol.md#synchronize). */
+/** Gives the metadata group priority and a lower lag limit: it is small, and all groups depend on it (docs/explanation/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
 export const METADATA_TIMEOUT_MS = 5_000
 export const WAITING_MAX = 10_000

@@ -26,7 +26,7 @@ export class DownBrokerTracker {
   }
 }
 
-/** Decides when the controller raises the feature level automatically (docs/upgrades.md). */
+/** Decides when the controller raises the feature level automatically (docs/guides/upgrades.md). */
 export class LevelRaiser {
   readonly #delayMs: number
   #candidate: { readonly level: number; readonly sinceMs: number } | undefined

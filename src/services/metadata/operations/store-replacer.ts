@@ -4,7 +4,7 @@ import { isCaughtUp, recordedVoters } from './operation-steps.ts'
 import { isReplacement, onOtherStores, type ReplaceOperation } from '../machine/store-replacement.ts'
 
 /**
- * Moves the votes of a lost store to the broker's new store, group by group (docs/protocol-disks.md#lost-writes). The new
+ * Moves the votes of a lost store to the broker's new store, group by group (docs/explanation/protocol-disks.md#lost-writes). The new
  * store starts as a learner. A group is reconfigured once that learner has caught up and the other voters form a
  * majority. A group without a majority waits and does not block the others.
  */

@@ -128,7 +128,7 @@ export interface RecoveredCopy {
   readonly undecidedCount: number
 }
 
-/** The plan or the result of an unsafe recovery (docs/protocol-disks.md#unsafe-recovery). */
+/** The plan or the result of an unsafe recovery (docs/explanation/protocol-disks.md#unsafe-recovery). */
 export interface Recovery {
   /** The brokers that are gone, or have lost their store. */
   readonly lost: readonly BrokerId[]

@@ -87,7 +87,7 @@ describe('documentation pages', () => {
     const { allow } = await refused('method-not-allowed', 'POST', '/docs')
     assert.deepEqual(allow, ['GET', 'HEAD', 'OPTIONS'])
     assert.equal((await call('OPTIONS', '/problems')).headers.get('allow'), 'GET, HEAD, OPTIONS')
-    const head = await call('HEAD', '/docs/operations')
+    const head = await call('HEAD', '/docs/guarantees')
     assert.equal(head.text, '')
     assert.ok(Number(head.headers.get('content-length')) > 10_000)
   })

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 
 import { rankDocs, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
 import { VERSION } from '../../../../src/base/version.ts'
+import { manualFiles } from '../../../docs/manual-files.ts'
 import { openGateway } from '../support/open-gateway.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
@@ -54,8 +56,8 @@ test('the documentation @long', async (t) => {
   })
 
   await t.test('has every file of docs/, with its examples unchanged', () => {
-    for (const file of readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name))) {
-      const text = textOf(pages.get(`/docs/${file.slice(0, -3)}`) ?? '')
+    for (const file of manualFiles()) {
+      const text = textOf(pages.get(`/docs/${basename(file, '.md')}`) ?? '')
       assert.notEqual(text, '', file)
       for (const [, code = ''] of readFileSync(`docs/${file}`, 'utf8').matchAll(/^```\w*\n([^]*?)\n```/gm))
         assert.ok(text.includes(code), `${file}: ${code}`)

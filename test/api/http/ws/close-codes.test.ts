@@ -274,12 +274,12 @@ test('a session that began the newer epoch itself is not closed for what it sent
   await client!.settled()
 })
 
-test('every code that is sent is in docs/sessions.md and in the AsyncAPI document', async () => {
+test('every code that is sent is in docs/reference/sessions.md and in the AsyncAPI document', async () => {
   const folder = new URL('../../../../../', import.meta.url)
-  const guide = await readFile(new URL('docs/sessions.md', folder), 'utf8')
+  const guide = await readFile(new URL('docs/reference/sessions.md', folder), 'utf8')
   const document = await readFile(new URL('openapi/asyncapi.yaml', folder), 'utf8')
   for (const code of Object.values(CLOSE_CODE)) {
-    assert.ok(guide.includes(`   | ${code} | `), `docs/sessions.md explains ${code}`)
+    assert.ok(guide.includes(`   | ${code} | `), `docs/reference/sessions.md explains ${code}`)
     assert.ok(document.includes(`- ${code}: `), `openapi/asyncapi.yaml explains ${code}`)
   }
 })

@@ -12,9 +12,9 @@ interface Snippet {
   send(frame: unknown, ...values: readonly Uint8Array[]): void
 }
 
-test('the code of docs/sessions.md speaks the binary form', async (t) => {
+test('the code of docs/reference/sessions.md speaks the binary form', async (t) => {
   const { server } = await startWithTopic(t)
-  const text = readFileSync(new URL('../../../../../docs/sessions.md', import.meta.url), 'utf8')
+  const text = readFileSync(new URL('../../../../../docs/reference/sessions.md', import.meta.url), 'utf8')
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(text) ?? []
   const local = code.replace('localhost:8080', `127.0.0.1:${server.port}`)
   assert.notEqual(local, code)

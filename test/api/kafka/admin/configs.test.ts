@@ -186,7 +186,7 @@ test('min.insync.replicas above a majority makes a producer wait for all replica
 })
 
 test('the manual lists each topic setting, either with its effect or as having none', () => {
-  const page = readFileSync('docs/kafka-admin.md', 'utf8')
+  const page = readFileSync('docs/reference/kafka-admin.md', 'utf8')
   const [, effective = '', ignored = ''] = page.split(
     /^#+ (?:Settings|Settings without meaning|Defaults of new topics)$/m,
   )

@@ -170,7 +170,7 @@ export class BrokerProcess {
     return replica
   }
 
-  /** A later replica on this store may vote only in newer configurations (docs/protocol-leaders.md#reconfiguration). */
+  /** A later replica on this store may vote only in newer configurations (docs/explanation/protocol-leaders.md#reconfiguration). */
   async #retire(replica: RecordReplica): Promise<void> {
     const { group, paxos } = replica
     replica.stop(new SynodError('no-leader', 'The replica was deleted.'))

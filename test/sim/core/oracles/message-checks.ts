@@ -26,7 +26,7 @@ interface Sender {
 }
 
 /**
- * Checks an outgoing message (docs/protocol.md#messages): its promises are durable, the slots that it reports as chosen
+ * Checks an outgoing message (docs/explanation/protocol.md#messages): its promises are durable, the slots that it reports as chosen
  * are chosen, and its ballot proposes only one value per slot.
  */
 export function checkMessage(sender: Sender, message: Message): void {
@@ -88,7 +88,7 @@ function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Messag
   )
 }
 
-/** Only voters of a ballot's configuration may prepare, promise or accept (docs/protocol-leaders.md#reconfiguration). */
+/** Only voters of a ballot's configuration may prepare, promise or accept (docs/explanation/protocol-leaders.md#reconfiguration). */
 function mustVote({ broker, protocol, judge }: Sender, message: Message): void {
   const { kind } = message
   if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return

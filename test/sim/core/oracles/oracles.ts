@@ -129,7 +129,7 @@ export class Oracles {
 
   /**
    * Recovery must find the durable state plus a prefix of `pending`, the persists that were in flight at the crash
-   * (docs/protocol.md#effects).
+   * (docs/explanation/protocol.md#effects).
    */
   recovered(broker: BrokerId, found: RecoveredGroup, pending: readonly (readonly Write[])[]): void {
     const { judge } = this
@@ -300,7 +300,7 @@ export class Oracles {
     }
   }
 
-  /** A linearizable read must cover every slot that was applied before it started (docs/protocol-leaders.md#reads). */
+  /** A linearizable read must cover every slot that was applied before it started (docs/explanation/protocol-leaders.md#reads). */
   read(appliedWhenAsked: number, slot: number): void {
     this.judge.demand(
       slot >= appliedWhenAsked,

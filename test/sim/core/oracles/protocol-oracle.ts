@@ -25,7 +25,7 @@ interface Ledger {
 }
 
 /**
- * Checks the invariants of one group (docs/protocol.md#invariants) at every write. It sees all disks, so it knows that
+ * Checks the invariants of one group (docs/explanation/protocol.md#invariants) at every write. It sees all disks, so it knows that
  * a slot is chosen before any replica does.
  */
 export class ProtocolOracle {

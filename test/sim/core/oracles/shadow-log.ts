@@ -29,7 +29,7 @@ export class ShadowLog {
     return slot === 0 ? FIRST_CHAIN : this.entries[slot]?.chain
   }
 
-  /** A state record truncates the log, and an entry drops all entries above it (docs/protocol.md#replica-state). */
+  /** A state record truncates the log, and an entry drops all entries above it (docs/explanation/protocol.md#replica-state). */
   apply(writes: readonly Write[], judge: Judge, chosen: readonly (Chosen | undefined)[]): void {
     for (const write of writes) {
       if (write.kind === 'state') {

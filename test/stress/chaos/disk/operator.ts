@@ -35,7 +35,7 @@ const ROUND_MS = 500
 const ASK_MS_MAX = 3_000
 
 /**
- * Follows docs/troubleshooting.md for brokers with a damaged disk: it only restarts those that exited or were fenced.
+ * Follows docs/guides/troubleshooting.md for brokers with a damaged disk: it only restarts those that exited or were fenced.
  * Reports when each one has recovered.
  */
 export class Operator {
@@ -88,7 +88,7 @@ export class Operator {
     }
     const recovery = damagedDisks.markRecovered(incident, storeId)
     if (recovery === undefined) return
-    // An erasure waits until the operator has deleted such a store (docs/personal-data.md).
+    // An erasure waits until the operator has deleted such a store (docs/guides/personal-data.md).
     for (const name of readdirSync(folder))
       if (name.startsWith('damaged-')) rmSync(join(folder, name), { recursive: true, force: true })
     const how = recovery.isReplaced ? ', with a new store' : ''

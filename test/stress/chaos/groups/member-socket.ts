@@ -17,7 +17,7 @@ export type MemberFrame =
   | { readonly type: 'error'; readonly problem: { readonly status: number } }
   | { readonly type: 'welcome' | 'heartbeat' | 'goaway' | 'end' }
 
-/** A member must stop working after this much silence (docs/sessions.md). */
+/** A member must stop working after this much silence (docs/reference/sessions.md). */
 const SILENCE_MS_MAX = LEASE_MS / 2
 
 /** One session with one subscription. It tracks how long the member may rely on its partitions. */

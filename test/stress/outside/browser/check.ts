@@ -53,7 +53,7 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
     await look('a consumer group', (cluster) => shareAmongPages(browser, server.url, cluster.urls))
     await look('the console', (cluster) => tryInConsole(browser, cluster.urls[0]!))
     await look('/docs', (cluster) => lookAtDocs(browser, cluster.urls[0]!))
-    sentences.push(`docs/browsers.md: ${await tryAccessFromPages(browser)}`)
+    sentences.push(`docs/guides/browsers.md: ${await tryAccessFromPages(browser)}`)
     sentences.push(`TypeScript client: ${await runClient()}`)
   } finally {
     await browser.close()

@@ -44,13 +44,13 @@ interface Scene {
   readonly shopUrl: string
 }
 
-/** The JavaScript block of docs/browsers.md that contains this text. */
+/** The JavaScript block of docs/guides/browsers.md that contains this text. */
 function snippet(text: string): string {
-  const blocks = readFileSync('docs/browsers.md', 'utf8').matchAll(/^```js\n([^]*?)^```$/gm)
+  const blocks = readFileSync('docs/guides/browsers.md', 'utf8').matchAll(/^```js\n([^]*?)^```$/gm)
   return Array.from(blocks, ([, code]) => code!).find((code) => code.includes(text))!
 }
 
-/** Runs the code of docs/browsers.md against a cluster with keys. */
+/** Runs the code of docs/guides/browsers.md against a cluster with keys. */
 export async function tryAccessFromPages(browser: Browser): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-outside-'))
   const cluster = await launchDev({ folder })

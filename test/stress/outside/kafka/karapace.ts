@@ -8,7 +8,7 @@ import { Scene } from './scene.ts'
 const AVRO = 'application/vnd.kafka.avro.v2+json'
 const SCHEMA = JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'item', type: 'string' }] })
 
-/** Follows docs/kafka-moving.md: an Avro record goes in and out through the REST proxy, and its schema survives kills. */
+/** Follows docs/guides/kafka-moving.md: an Avro record goes in and out through the REST proxy, and its schema survives kills. */
 export async function checkWithKarapace(): Promise<CheckOutcome> {
   const python = process.env['PYTHON_WITH_KARAPACE']
   if (python === undefined)
@@ -17,7 +17,7 @@ export async function checkWithKarapace(): Promise<CheckOutcome> {
     await scene.createTopics('orders')
     const ports = await freePorts(2, '127.0.0.1', new Set())
     const [registryUrl, proxyUrl] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string]
-    const [settings, registryLine, proxyLine] = codeOfPage('kafka-moving.md', 'sh')
+    const [settings, registryLine, proxyLine] = codeOfPage('guides/kafka-moving.md', 'sh')
       .replace(/synod-1:9092|8081|8082/g, (text) =>
         String({ 8081: ports[0], 8082: ports[1] }[text] ?? scene.bootstrap),
       )

@@ -4,13 +4,13 @@ import { installedProgram, type CheckOutcome } from '../prepare.ts'
 import { codeOfPage } from './manual.ts'
 import { Scene } from './scene.ts'
 
-/** Runs the first commands of docs/kafka.md as they are printed. */
+/** Runs the first commands of docs/guides/kafka.md as they are printed. */
 export function checkWithKcat(): Promise<CheckOutcome> {
   const environment = { PATH: `${dirname(installedProgram('kcat'))}:${process.env['PATH']}` }
   return Scene.run(
     async (scene) => {
       const outputOf = (block: number) => {
-        const script = codeOfPage('kafka.md', 'sh', block)
+        const script = codeOfPage('guides/kafka.md', 'sh', block)
           .replaceAll('localhost:8080', scene.url)
           .replaceAll('localhost:9092', scene.bootstrap)
         return scene.start({ name: 'kcat', words: ['sh', '-ec', script], environment }).finish()

@@ -1,4 +1,4 @@
-// The checks take their settings and their exceptions from the manual, so it cannot differ from what they run.
+// The checks take their settings and their exceptions from the pages in docs/, so those cannot differ from what they run.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { OUTSIDE } from '../prepare.ts'
@@ -25,7 +25,7 @@ export function tableRows(page: string): string[][] {
 
 /** The tests that may fail, from rows of the form "| suite | `test`, `test` | reason |". */
 export function excusedTests(suite: string): string[] {
-  return tableRows('kafka-tests.md').flatMap(([name, tests = '']) =>
+  return tableRows('internals/kafka-tests.md').flatMap(([name, tests = '']) =>
     name === suite ? (tests.match(/(?<=`)\w+(?=`)/g) ?? []) : [],
   )
 }

@@ -11,7 +11,7 @@ import { assertOnceInOrder, lineOf, numbered, PARTITIONS, Scene } from './scene.
 const [TOPIC, GROUP] = ['orders', 'billing']
 const [CONSUMED, COUNT] = [600, 1_000]
 
-/** Follows docs/kafka-moving.md with the settings on that page: a group begins on Apache Kafka, and ends on Synod. */
+/** Follows docs/guides/kafka-moving.md with the settings on that page: a group begins on Apache Kafka, and ends on Synod. */
 export function checkWithMirrorMaker(): Promise<CheckOutcome> {
   return Scene.run(async (scene) => {
     const { addresses, commands } = await formatApacheKafka(scene.folder, 1)
@@ -38,7 +38,7 @@ export function checkWithMirrorMaker(): Promise<CheckOutcome> {
       const file = join(scene.folder, 'mm2.properties')
       writeFileSync(
         file,
-        codeOfPage('kafka-moving.md', 'properties')
+        codeOfPage('guides/kafka-moving.md', 'properties')
           .replace('kafka-1:9092', addresses[0]!)
           .replace('synod-1:9092', scene.bootstrap),
       )

@@ -19,7 +19,7 @@ export function checkRack(client: 'java' | 'librdkafka'): Promise<CheckOutcome> 
   const play = async (scene: Scene): Promise<string> => {
     const config = { leaderDomains: ZONES.slice(1).join(), maxLagMs: 1_000 }
     await createTopic(scene.url, TOPIC, { partitions: PARTITIONS, config })
-    const setting = codeOfPage('kafka-networks.md', 'properties').trim()
+    const setting = codeOfPage('guides/kafka-networks.md', 'properties').trim()
     const words = CLIENTS[client]!('consume', scene.bootstrap, TOPIC)
     const consumer = scene.serve({
       name: 'consume',

@@ -8,7 +8,7 @@ import { SMALL_JVM } from './java.ts'
 import type { Program } from './program.ts'
 import { assertOnceInOrder, lineOf, numbered, Scene } from './scene.ts'
 
-const MANUAL = join(OUTSIDE, '../../../docs/kafka-tests.md')
+const MANUAL = join(OUTSIDE, '../../../docs/internals/kafka-tests.md')
 /** Each release gets a record this often. */
 const FEED_MS = 150
 /** Two records of each key, so that every partition must work. */

@@ -28,12 +28,12 @@ export function judge(suite: string, results: Results): string {
   const unexplained = failed.filter((test) => !listed.includes(test))
   assert.ok(
     unexplained.length === 0,
-    `${sentence}. docs/kafka-tests.md gives no reason for ${unexplained.join(', ')}.`,
+    `${sentence}. docs/internals/kafka-tests.md gives no reason for ${unexplained.join(', ')}.`,
   )
   const outdated = passed.filter((test) => listed.includes(test))
   assert.ok(
     outdated.length === 0,
-    `${sentence}. Remove ${outdated.join(', ')} from docs/kafka-tests.md, because they pass.`,
+    `${sentence}. Remove ${outdated.join(', ')} from docs/internals/kafka-tests.md, because they pass.`,
   )
   assert.ok(passed.length > 0, sentence)
   return sentence

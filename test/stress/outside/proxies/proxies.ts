@@ -20,7 +20,7 @@ function block(page: string, language: string): string {
 
 /** The documented server without TLS, inside the frame that a distribution provides. */
 function nginxConfiguration(): string {
-  const server = block('docs/proxies.md', 'nginx')
+  const server = block('docs/guides/proxies.md', 'nginx')
     .replaceAll(/^\s*ssl_.*$/gm, '')
     .replace('443 ssl', '127.0.0.1:8000')
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
@@ -31,7 +31,7 @@ function nginxConfiguration(): string {
 
 export function documentedProxies(): readonly Proxy[] {
   const shown = (language: string) => ({
-    configuration: block('docs/proxies.md', language),
+    configuration: block('docs/guides/proxies.md', language),
     isFullDuplex: true,
   })
   return [

@@ -37,7 +37,7 @@ async function tryRecipe(program: string, args: readonly string[]): Promise<void
       writeFileSync(join(cwd, file), local)
       return [...args, file]
     }
-    const [recipe] = snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['ts'])
+    const [recipe] = snippetsOf(readFileSync('docs/guides/recipes.md', 'utf8'), ['ts'])
     const worker = spawn(program, save('hello.ts', recipe!.code), { cwd, env })
     let output = ''
     for (const stream of [worker.stdout, worker.stderr])

@@ -15,7 +15,7 @@ type Words = readonly string[] | undefined
 const ifInstalled = (name: string) =>
   spawnSync(name, ['--version']).status === 0 ? [name, '--config'] : undefined
 
-/** The names are those of the configurations in docs/shippers.md. */
+/** The names are those of the configurations in docs/guides/log-shippers.md. */
 const SHIPPERS: Readonly<Record<string, () => Words>> = {
   otelcol: () => [join(installedFolder('shippers/collector'), 'otelcol'), '--config'],
   'syslog-ng': () => [
@@ -79,9 +79,9 @@ const logLine = (number: number): string => `GET /café/line-${number}-end 200`
 
 /** The manual's configuration, with this cluster's addresses. Returns its path. */
 function writeConfiguration({ cluster, folder }: Scene, stem: string, logFile: string): string {
-  const page = readFileSync(join(OUTSIDE, '../../../docs/shippers.md'), 'utf8')
+  const page = readFileSync(join(OUTSIDE, '../../../docs/guides/log-shippers.md'), 'utf8')
   const snippet = snippetsOf(page, ['yaml', 'conf']).find(({ code }) => code.startsWith(`# ${stem}.`))
-  assert.ok(snippet !== undefined, `docs/shippers.md has no configuration ${stem}.`)
+  assert.ok(snippet !== undefined, `docs/guides/log-shippers.md has no configuration ${stem}.`)
   const file = join(folder, `${stem}.${snippet.language}`)
   const text = snippet.code
     .replace('/var/log/app.log', logFile)

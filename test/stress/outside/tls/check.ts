@@ -20,7 +20,7 @@ interface TestsslEntry {
 
 /** Entries of testssl.sh that say nothing about the broker's ports. */
 const EXPECTED: Readonly<Record<string, RegExp>> = {
-  // The private CA of `synod tls init` has no server that could publish revocations (docs/encryption.md).
+  // The private CA of `synod tls init` has no server that could publish revocations (docs/guides/encryption.md).
   cert_revocation: /^Neither CRL nor OCSP URI provided/,
   // The scanner's own OpenSSL lacks Russian ciphers.
   engine_problem: /^No engine or GOST support/,

@@ -25,7 +25,7 @@ const ENTRA = {
 const COGNITO = { token_use: 'access', version: 2, auth_time: 1, jti: ID }
 const GITHUB = { ref: 'refs/heads/main', ref_protected: 'true', event_name: 'push', run_id: '8812345678' }
 
-/** By the heading of the example in docs/providers.md. */
+/** By the heading of the example in docs/guides/identity-providers.md. */
 export const SHAPES: Readonly<Record<string, readonly Shape[]>> = {
   Keycloak: [
     {

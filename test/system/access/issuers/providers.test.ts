@@ -11,7 +11,9 @@ import { bearer, startSecured } from '../secured-cluster.ts'
 import { SHAPES } from './provider-shapes.ts'
 import { SigningKey, TestIssuer } from '../../../services/access/issuers/test-issuer.ts'
 
-const MANUAL = ['docs/providers.md', 'docs/issuers.md'].map((page) => readFileSync(page, 'utf8')).join('')
+const MANUAL = ['docs/guides/identity-providers.md', 'docs/guides/issuers.md']
+  .map((page) => readFileSync(page, 'utf8'))
+  .join('')
 const RSA = new SigningKey('rsa', 'RS256')
 /** What providers publish besides their signing keys. */
 const FOREIGN_KEYS = [

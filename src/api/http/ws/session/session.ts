@@ -46,7 +46,7 @@ const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFr
   pause: { cost: 'request', needs: 'subscription' },
 }
 
-/** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
+/** Multiplexes subscriptions and produces on one socket. See docs/reference/sessions.md. */
 export class Session implements ServedSocket, SessionControl {
   readonly #link: SessionLink
   readonly #connection: WebSocketConnection

@@ -20,7 +20,7 @@ import { inProgress, noBroker } from './operation-checks.ts'
 export const RECOVERED_GROUPS_MAX = 1_000
 
 /**
- * Records that an operator made `broker` the only voter of these groups (docs/protocol-disks.md#unsafe-recovery). The groups
+ * Records that an operator made `broker` the only voter of these groups (docs/explanation/protocol-disks.md#unsafe-recovery). The groups
  * themselves have already changed. A recovery can take several commands with one `requestId`.
  */
 const recoverUnsafely = defineCommand({

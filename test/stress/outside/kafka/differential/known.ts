@@ -2,7 +2,7 @@
 import type { Difference } from './compare.ts'
 import { tableRows } from '../manual.ts'
 
-export const PAGE = 'kafka-differences.md'
+export const PAGE = 'internals/kafka-differences.md'
 
 /** For each column but the last, the words that it lists. A column without any matches everything. */
 type Row = readonly (readonly string[])[]

@@ -65,7 +65,7 @@ func saramaConfig() *sarama.Config {
 	config.Producer.Compression = sarama.CompressionGZIP
 	config.Producer.Retry.Max = 100
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
-	// Without this, sarama 1.38 commits with a version that Kafka 4.0 has removed. docs/kafka.md says so.
+	// Without this, sarama 1.38 commits with a version that Kafka 4.0 has removed. docs/guides/kafka.md says so.
 	config.Consumer.Offsets.Retention = 7 * 24 * time.Hour
 	return config
 }

@@ -7,7 +7,7 @@ import { codeOfPage } from '../manual.ts'
 import { withPostgres } from './postgres.ts'
 import { assertOnceInOrder, lineOf, Scene } from '../scene.ts'
 
-const PAGE = 'kafka-pipelines.md'
+const PAGE = 'guides/kafka-pipelines.md'
 const TOPIC = 'shop.public.orders'
 
 interface Change {

@@ -7,7 +7,7 @@ import { flinkJob } from '../java.ts'
 import { codeOfPage } from '../manual.ts'
 import { lineOf, numbered, Scene } from '../scene.ts'
 
-const PAGE = 'kafka-pipelines.md'
+const PAGE = 'guides/kafka-pipelines.md'
 
 /** A Flink job copies a topic through the manual's sink. At last all brokers are killed together with the job. */
 export function checkWithFlink(): Promise<CheckOutcome> {
