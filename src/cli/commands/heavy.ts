@@ -1,4 +1,5 @@
-// The operator's commands that need the broker's settings and the libraries that check them. They share most of their code, so they load together.
+// The operator's commands that need the libraries for YAML and for checking settings. They share most of their code, so they load together.
+export { addIssuer } from './access/issuer.ts'
 export { addConfig } from './config.ts'
 export { addDoctor } from './doctor.ts'
 export { addUnsafeRecover } from './unsafe-recover.ts'

@@ -9,6 +9,7 @@ import { printable } from '../process/text.ts'
 type AddCommand = (program: Command, output: Output) => void
 
 const light = () => import('./light.ts')
+const subscribing = () => import('./subscribing.ts')
 const heavy = () => import('./heavy.ts')
 
 /** Commands are loaded on demand to keep the start fast. */
@@ -56,7 +57,7 @@ const COMMANDS: Readonly<
   token: { summary: 'create short-lived tokens', load: async () => (await light()).addToken },
   issuer: {
     summary: 'accept JWTs or client certificates',
-    load: async () => (await import('./access/issuer.ts')).addIssuer,
+    load: async () => (await heavy()).addIssuer,
   },
   whoami: {
     summary: 'show your credentials and their grants',
@@ -89,7 +90,7 @@ const COMMANDS: Readonly<
   },
   tail: {
     summary: 'print records as they arrive',
-    load: async () => (await import('./records/tail.ts')).addTail,
+    load: async () => (await subscribing()).addTail,
   },
   value: {
     summary: 'get, set, delete and list the latest values of record keys',
@@ -97,7 +98,7 @@ const COMMANDS: Readonly<
   },
   work: {
     summary: 'run a command for each record of a consumer group',
-    load: async () => (await import('./work.ts')).addWork,
+    load: async () => (await subscribing()).addWork,
   },
   cluster: {
     summary: 'show the brokers and the controller',
