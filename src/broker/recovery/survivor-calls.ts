@@ -9,8 +9,8 @@ import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
 const POLL_MS = 10
-/** How many group ids to skip after recovering the metadata. The surviving replica may have lagged, and not know the latest ids in use. */
-const GROUP_IDS_SKIPPED = 100_000
+/** How many group ids and revisions to skip after recovering the metadata. The surviving replica may have lagged, and not know the latest ones. */
+const IDS_SKIPPED = 100_000
 /** The maximum number of groups in one call. */
 export const GROUPS_MAX = 1_000
 
@@ -106,7 +106,7 @@ export class SurvivorCalls {
       const replica = this.#replicaOf(group)
       const command =
         group === CONTROLLER_GROUP
-          ? encodeCommand({ kind: 'skipGroupIds', count: GROUP_IDS_SKIPPED })
+          ? encodeCommand({ kind: 'skipLostIds', count: IDS_SKIPPED })
           : registry.partition(group)?.recoveryCommand?.()
       replica.takeOver(configuration, command)
       return replica

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { brokerId } from '../../../src/base/ids.ts'
+import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import { hasReplicas, ids, metadataOf, topicOn } from './scene.ts'
 import { test } from '../../support/runner/tiers.ts'
 
@@ -74,6 +75,29 @@ test('three of five are lost: each group continues with its best copy, also afte
   await cluster.allReady()
   for (const topic of [first, second])
     assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'newest', 'after'])
+})
+
+test('a partition takes records again if the recovered metadata has lost the closing of its topic @long', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 3 })
+  const topic = await topicOn(cluster, 'answer', 2, 3, 1)
+  cluster.network.loses = (from, to, group) => group === CONTROLLER_GROUP && [from, to].includes(brokerId(1))
+  const { topics, log } = cluster.ports(2)
+  const change = { partitions: undefined, config: { closed: true } }
+  // Another broker becomes the controller, and broker 1 then hears only of the seal.
+  await cluster.kill(1)
+  await cluster.pass(5_000)
+  await cluster.open(1)
+  const closed = await cluster.finish(topics.alter('answer', change, undefined, BY_OPERATOR))
+  assert.equal(await cluster.finish(log.finalEnd(closed, 0)), 1)
+  await cluster.pass(2_000)
+  assert.equal(cluster.broker(1).control.group.metadata.topic('answer')!.config.closed, false)
+  for (const id of [2, 3]) await cluster.kill(id)
+  cluster.network.loses = () => false
+  await cluster.pass(5_000)
+
+  await cluster.finish(recover(cluster, 1, [2, 3]))
+  await cluster.allReady()
+  assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'after'])
 })
 
 test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them @long', async (t) => {

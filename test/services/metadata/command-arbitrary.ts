@@ -212,7 +212,7 @@ export const commandArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
       atMs: fc.nat(),
     }),
   ),
-  weighted(1, fc.record({ kind: fc.constant('skipGroupIds'), count: fc.nat(3) })),
+  weighted(1, fc.record({ kind: fc.constant('skipLostIds'), count: fc.nat(3) })),
   weighted(2, fc.record({ kind: fc.constant('openTerm'), name, topicId: fc.constantFrom('t1', 't2'), term })),
   fc.record({
     kind: fc.constant('inheritTerms'),

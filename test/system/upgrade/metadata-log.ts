@@ -133,7 +133,7 @@ export const SAMPLE_LOG = [
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
   },
-  { kind: 'skipGroupIds', count: 100 },
+  { kind: 'skipLostIds', count: 100 },
   { kind: 'nameLeaders', leaders: [{ group: 1, broker: 2 }], atMs: 11 },
 ] as readonly MetadataCommand[]
 

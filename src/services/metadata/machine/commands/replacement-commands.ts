@@ -78,17 +78,23 @@ const recoverUnsafely = defineCommand({
 /**
  * Skips `count` Paxos group ids, as the first command after an unsafe recovery of the metadata. Lost entries may have assigned those ids,
  * and schedules or transactions may still refer to them. The skipped groups count as deleted, and no new topic gets their ids.
+ * Each topic skips as many revisions, because ETags and the seals of its partitions may name lost ones.
  */
-const skipGroupIds = defineCommand({
-  kind: 'skipGroupIds',
+const skipLostIds = defineCommand({
+  kind: 'skipLostIds',
   fields: { count: FIELD.whole },
   apply({ count }, tables) {
     tables.allocate('nextGroup', Math.min(count, GROUP_ID_MAX + 1 - tables.cluster.nextGroup))
-    return doneWith({})
+    const events = [...tables.topics.all()].map((before): MetadataEvent => {
+      const topic = { ...before, revision: before.revision + count }
+      tables.topics.put({ ...tables.topics.get(topic.name)!, topic })
+      return { kind: 'topic-altered', topic }
+    })
+    return doneWith({}, events)
   },
 })
 
-export const REPLACEMENT_COMMANDS = [recoverUnsafely, skipGroupIds]
+export const REPLACEMENT_COMMANDS = [recoverUnsafely, skipLostIds]
 
 /** Starts the replacement of a broker's registered store. */
 export function startReplacement(start: OperationStart, spec: Replacement, tables: Tables): MetadataApplied {
