@@ -75,7 +75,7 @@ test('each operation has one shape of success, and takes JSON or bytes @long', (
     const successes = Object.entries(responses).filter(([status]) => status.startsWith('2'))
     const [first, ...others] = successes.map(([, { content }]) => content)
     // A generated client returns no bytes for a response without a body, but fails to parse it as JSON.
-    const isRaw = first?.['application/octet-stream'] !== undefined
+    const isRaw = first !== undefined && !('application/json' in first)
     for (const other of others) assert.deepEqual(isRaw ? (other ?? first) : other, first, operationId)
     for (const type of Object.keys(requestBody?.content ?? {}))
       assert.match(type, /^application\/(?:json|merge-patch\+json|octet-stream)$/, operationId)
