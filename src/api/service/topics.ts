@@ -201,6 +201,8 @@ export function findPartition(topic: Topic, partition: number): number {
   })
 }
 
+const PUT_ATTEMPTS_MAX = 5
+
 /** The conditions of a PUT: it only creates, or it only changes this revision. */
 export interface PutConditions {
   readonly onlyCreates: boolean
@@ -211,7 +213,18 @@ export interface PutConditions {
  * Creates the topic, or changes what `spec` names. Errors include 'already-exists', and 'topic-config-differs' for a change that is
  * impossible or could delete records. An old script that only means to create the topic must not undo a longer retention.
  */
-export async function putTopic(
+export async function putTopic(caller: Caller, name: string, spec: TopicSpec, conditions: PutConditions) {
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await putOnce(caller, name, spec, conditions)
+    } catch (error) {
+      // Without a condition of the caller's, this error means that another change came between the check and this one.
+      const isRace = conditions.ifRevision === undefined && hasCode(error, 'etag-mismatch')
+      if (!isRace || attempt === PUT_ATTEMPTS_MAX) throw error
+    }
+}
+
+async function putOnce(
   caller: Caller,
   name: string,
   spec: TopicSpec,
@@ -253,10 +266,9 @@ function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
 export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {
   await checkNewSchema(caller, change.config)
   const topic = await caller.ports.topics.alter(name, change, ifRevision, authorOf(caller.principal))
-  // Wait until the other brokers know the new partitions. Until then, they would send a key to its former partition.
-  // Likewise, they would accept values that a new schema forbids.
-  if (change.partitions !== undefined || change.config.schema !== undefined)
-    await caller.ports.topics.propagate()
+  // Wait until the other brokers know the change. Until then, they would send a key to its former partition, accept values that a new
+  // schema forbids, or refuse the records of a reopened topic.
+  await caller.ports.topics.propagate()
   return topic
 }
 

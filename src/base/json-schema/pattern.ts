@@ -10,6 +10,7 @@ type Node = RootNode<typeof FEATURES>
 const PENDING_MAX = 2 ** 21
 const ASCII = Array.from({ length: 128 }, (_, code) => code)
 const WORD = /\w/
+const WORD_CODES = ASCII.map((code) => WORD.test(String.fromCharCode(code)))
 const ESCAPES = { d: /\d/, D: /\D/, w: WORD, W: /\W/, s: /\s/, S: /\S/ }
 // prettier-ignore
 const PROPERTIES = new Map([
@@ -46,7 +47,9 @@ export function compilePattern(source: string, grow: () => void) {
 function parse(source: string): Node {
   try {
     return regjsparser.parse(source, 'u', FEATURES)
-  } catch {
+  } catch (error) {
+    // The older syntax would take these escapes for plain letters.
+    if (/\\[pPu]\{/.test(source)) throw error
     // Many patterns have needless escapes, such as \_, which only the older syntax allows.
     return regjsparser.parse(source, '', FEATURES)
   }
@@ -99,9 +102,12 @@ class PatternCompiler {
     const known = this.#sets.get(node as Node)
     if (known !== undefined) return known
     const isClass = node.type === 'characterClass'
-    const tests = (isClass ? node.body : [node]).map((each) => (this.#grow(), testOf(each)))
+    const members = isClass ? node.body : [node]
+    const tests = members.map((each) => (this.#grow(), testOf(each)))
     const has = (code: number) => tests.some((test) => test(code)) !== (isClass && node.negative)
-    const set = { ascii: Uint8Array.from(ASCII, (code) => Number(has(code))), has, cost: 4 * tests.length }
+    // An escape runs a regular expression, while a character or a range only compares numbers.
+    const cost = members.reduce((sum, { type }) => sum + (type.endsWith('Escape') ? 4 : 1), 0)
+    const set = { ascii: Uint8Array.from(ASCII, (code) => Number(has(code))), has, cost }
     this.#sets.set(node as Node, set)
     return set
   }
@@ -200,8 +206,13 @@ function isTried(tried: Map<State, Uint8Array>, loop: State, text: string, at: n
   return false
 }
 
+function isWordAt(text: string, at: number): boolean {
+  const code = at >= 0 && at < text.length ? text.charCodeAt(at) : 0
+  return code < 128 && WORD_CODES[code]!
+}
+
 function isAnchored(kind: 'start' | 'end' | 'boundary' | 'not-boundary', text: string, at: number): boolean {
   if (kind === 'start') return at === 0
   if (kind === 'end') return at === text.length
-  return (WORD.test(text.charAt(at - 1)) !== WORD.test(text.charAt(at))) === (kind === 'boundary')
+  return (isWordAt(text, at - 1) !== isWordAt(text, at)) === (kind === 'boundary')
 }

@@ -4,6 +4,7 @@ import { _, Ajv2020, MissingRefError, type ErrorObject, type KeywordCxt, type Na
 import { FilterSteps, TooManySteps } from '../filter/steps.ts'
 import { isJsonObject } from '../json.ts'
 import type { ConfigProblem, JsonObject } from '../settings.ts'
+import { cutShort, mismatchOf, type Mismatch } from './mismatch.ts'
 import { compilePattern } from './pattern.ts'
 
 const DRAFT = 'https://json-schema.org/draft/2020-12/schema'
@@ -13,6 +14,12 @@ const PARTS_MAX = 3_000
 const PIECES_PER_PART = 8
 /** The generated code repeats the path of a subschema for each of its errors. */
 const PATH_CHARACTERS_MAX = 500
+/** The cost of resolving a name, and the memory of the result, grow with the length of the `$id`s around it. */
+const ID_BYTES_MAX = 200
+const NAMES = ['$id', '$anchor', '$dynamicAnchor', '$ref']
+/** The steps that the check of a value may take. Ordinary values need about one for each byte. */
+const STEPS_PER_VALUE = 20_000
+const STEPS_PER_BYTE = 16
 /** These need a record of what other keywords have seen, whose cost the steps do not cover. */
 const UNSUPPORTED =
   'unevaluatedProperties unevaluatedItems $dynamicRef $dynamicAnchor $recursiveRef $recursiveAnchor'
@@ -22,14 +29,6 @@ const KEY_LOOPS = 'additionalProperties patternProperties propertyNames minPrope
 /** V8 keeps an object with more keys as a hash table, which it sorts for each loop over them. */
 const FAST_KEYS_MAX = 127
 
-/** The first thing that is wrong with a value. `detail` completes a sentence that begins with the field. */
-export interface Mismatch {
-  readonly pointer: string
-  /** The keyword that has failed. */
-  readonly code: string
-  readonly detail: string
-}
-
 export interface CheckResult {
   readonly mismatch: Mismatch | undefined
   readonly stepCount: number
@@ -37,8 +36,8 @@ export interface CheckResult {
 
 export interface Validator {
   readonly partCount: number
-  /** The mismatch has the code `cost` if the check needs more than `stepsMax`. */
-  check(value: unknown, stepsMax: number): CheckResult
+  /** The mismatch has the code `cost` if the check needs more steps than a value of `byteCount` bytes may take. */
+  check(value: unknown, byteCount: number): CheckResult
 }
 
 /** `fault` says why a schema is refused, as the end of a sentence. */
@@ -47,17 +46,24 @@ export type Compiled = Validator | { readonly partCount: number; readonly fault:
 const OPTIONS = { strict: false, logger: false, validateFormats: false, code: { optimize: false } } as const
 let metaChecker: Ajv2020 | undefined
 
-/** Says why a topic cannot get this schema, if so, and how many parts were compiled to find out. */
-export function compileNewSchema(given: JsonObject): {
+/** Gets each keyword that checks nothing because it is unknown, and all the known ones. */
+type OnUnknown = (keyword: string, known: readonly string[]) => void
+
+/** Compiles a schema that a topic is to get, or says why it is refused. */
+export function compileNewSchema(
+  given: JsonObject,
+  onUnknown?: OnUnknown,
+): {
   readonly partCount: number
+  readonly validator?: Validator
   readonly problem?: ConfigProblem
 } {
   // Check what the replicas will store: JSON turns a number such as 1e999 into null.
   const schema = JSON.parse(JSON.stringify(given)) as JsonObject
   const fault = specificationFault(schema)
-  const compiled = fault === undefined ? compileSchema(schema) : { partCount: 0, fault }
+  const compiled = fault === undefined ? compileSchema(schema, onUnknown) : { partCount: 0, fault }
   const { partCount } = compiled
-  if (!('fault' in compiled)) return { partCount }
+  if (!('fault' in compiled)) return { partCount, validator: compiled }
   const hint = 'Use a JSON Schema of draft 2020-12. /docs/schemas lists what is not supported.'
   return {
     partCount,
@@ -76,10 +82,10 @@ export function specificationFault(schema: JsonObject): string | undefined {
 }
 
 /** Never throws. */
-export function compileSchema(schema: JsonObject): Compiled {
+export function compileSchema(schema: JsonObject, onUnknown?: OnUnknown): Compiled {
   const compiler = new Compiler()
   try {
-    const check = compiler.compile(schema)
+    const check = compiler.compile(schema, onUnknown)
     return { partCount: compiler.partCount, check }
   } catch (error) {
     return { partCount: compiler.partCount, fault: faultOf(error) }
@@ -92,22 +98,26 @@ export function fitsPattern(source: string, text: string): boolean {
 }
 
 function faultOf(error: unknown): string {
-  if (error instanceof MissingRefError) return `the $ref '${cut(error.missingRef)}' is not in the schema`
+  if (error instanceof MissingRefError) return `the $ref '${cutShort(error.missingRef)}' is not in the schema`
   if (error instanceof RangeError) return 'it is nested too deeply, or a $ref leads only to itself'
-  return cut((error as Error).message.split('\n')[0]!)
+  return cutShort((error as Error).message.split('\n')[0]!)
 }
 
 /** What the generated code calls while it checks one value. */
 class Work {
   steps = new FilterSteps()
+  /** Large objects are counted only once. */
+  readonly #keyCounts = new WeakMap<object, number>()
 
   take(count: number): void {
     this.steps.take(count)
   }
 
   takeKeys(object: object, loopCount: number): void {
-    const { length } = Object.keys(object)
-    this.steps.take(length * (1 + loopCount) * (length > FAST_KEYS_MAX ? 24 : 1))
+    const known = this.#keyCounts.get(object)
+    const count = known ?? Object.keys(object).length
+    if (count > FAST_KEYS_MAX) this.#keyCounts.set(object, count)
+    this.steps.take(count * (Number(known === undefined) + loopCount) * (count > FAST_KEYS_MAX ? 24 : 1))
   }
 
   /** A text that equal values share. ajv compares values pair by pair, which takes quadratic time for `uniqueItems`. */
@@ -153,19 +163,22 @@ type Generate = (cxt: KeywordCxt, ruleType?: string) => void
 
 class Compiler {
   partCount = 0
+  #idBytes = 0
   readonly #work = new Work()
   readonly #patterns = new Map<string, { test(text: string): boolean; toString(): string }>()
   /** For each `anyOf` and `oneOf`, the variable that holds the error of its closest alternative. */
   readonly #closest = new Map<object, Name>()
 
-  compile(schema: JsonObject): Validator['check'] {
+  compile(schema: JsonObject, onUnknown: OnUnknown | undefined): Validator['check'] {
     if (schema['$async'] !== undefined) throw new Error('$async is not supported')
-    const validate = this.#newAjv(JSON.stringify(schema)).compile(schema)
+    this.#survey(schema)
+    const validate = this.#newAjv(JSON.stringify(schema), onUnknown).compile(schema)
     this.#closest.clear()
     const work = this.#work
     const referred = Object.values(validate.schemaEnv.refs) as { validate?: { errors?: unknown } }[]
     const functions = [validate, ...referred.flatMap((each) => each.validate ?? [])]
-    return (value, stepsMax) => {
+    return (value, byteCount) => {
+      const stepsMax = STEPS_PER_VALUE + STEPS_PER_BYTE * byteCount
       const steps = (work.steps = new FilterSteps(stepsMax))
       try {
         steps.take(functions.length)
@@ -182,11 +195,31 @@ class Compiler {
     }
   }
 
-  #newAjv(text: string): Ajv2020 {
+  /** Finds what ajv would get wrong, or would work on before any keyword is counted: it resolves each name against the `$id`s around it. */
+  #survey(part: unknown): void {
+    if (typeof part !== 'object' || part === null) return
+    for (const [name, value] of Object.entries(part)) {
+      if (name === '__proto__') throw new Error('the name __proto__ is not supported')
+      if (name === 'nullable' && typeof value === 'boolean' && 'type' in part)
+        throw new Error('nullable belongs to OpenAPI 3.0. Add "null" to the types instead')
+      if (typeof value === 'string' && NAMES.includes(name)) this.#grow(1, '')
+      if (typeof value === 'string' && name === '$id') this.#idBytes += Buffer.byteLength(value)
+      if (this.#idBytes > ID_BYTES_MAX)
+        throw new Error(`its $ids have more than ${ID_BYTES_MAX} bytes together`)
+      this.#survey(value)
+    }
+  }
+
+  #newAjv(text: string, onUnknown: OnUnknown | undefined): Ajv2020 {
+    const warn = (message: unknown): void => {
+      const keyword = /unknown keyword: "(.*)"/s.exec(String(message))?.[1]
+      if (keyword !== undefined) onUnknown?.(keyword, Object.keys(ajv.RULES.keywords))
+    }
     const regExp = Object.assign((source: string) => this.#patternOf(source), { code: 'pattern' })
-    const ajv = new Ajv2020({
+    const ajv: Ajv2020 = new Ajv2020({
       ...OPTIONS,
       code: { ...OPTIONS.code, regExp },
+      ...(onUnknown && { strictSchema: 'log', logger: { log: warn, warn, error: warn } }),
       meta: false,
       validateSchema: false,
       inlineRefs: false,
@@ -307,27 +340,4 @@ function sizeOf(keyword: string, schema: unknown): number {
   if (keyword.startsWith('dependen')) return Object.entries(schema as object).flat(2).length
   if (keyword === 'properties' || keyword === 'patternProperties') return Object.keys(schema as object).length
   return Array.isArray(schema) ? schema.length : 0
-}
-
-function mismatchOf(error: ErrorObject): Mismatch {
-  const { instancePath, keyword: code, message = '' } = error
-  const params: Record<string, unknown> = error.params
-  if (params['closest'] !== undefined && params['matching'] === null) {
-    const closest = mismatchOf(params['closest'] as ErrorObject)
-    return { ...closest, detail: `${closest.detail} (in the closest alternative)` }
-  }
-  const name = (params['missingProperty'] ?? params['additionalProperty'] ?? error.propertyName) as
-    | string
-    | undefined
-  const field = name === undefined ? '' : `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
-  const said = (detail: string) => ({ pointer: cut(instancePath + field), code, detail: cut(detail) })
-  if (error.propertyName !== undefined) return said(`has a name that ${message}`)
-  if (name !== undefined) return said(code === 'additionalProperties' ? 'is not allowed' : 'is missing')
-  if (code === 'const') return said(`must be ${JSON.stringify(params['allowedValue'])}`)
-  if (code === 'enum') return said(`must be one of ${JSON.stringify(params['allowedValues'])}`)
-  return said(code === 'false schema' ? 'is not allowed' : message)
-}
-
-function cut(text: string): string {
-  return text.length > 200 ? `${text.slice(0, 200)}…` : text
 }

@@ -68,6 +68,15 @@ test('PUT has one meaning @long', async (t) => {
     }
   })
 
+  await t.test('copies of a service that start together all succeed', async () => {
+    const put = () =>
+      api
+        .put('/v1/topics/a')
+        .send({ config: { maxLagMs: 5_000 } })
+        .expect(200)
+    await Promise.all([put(), put(), put(), put()])
+  })
+
   await t.test('If-Match is obeyed', async () => {
     for (const [path, config] of [
       ['/v1/topics/a', { maxLagMs: 600 }],

@@ -2,14 +2,15 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { z } from 'zod'
 import { compilePattern } from '../../../src/base/json-schema/pattern.ts'
-import { mismatchText } from '../../../src/api/service/schemas/topic-schema.ts'
+import { mismatchText } from '../../../src/base/json-schema/mismatch.ts'
 import { compileSchema, specificationFault } from '../../../src/base/json-schema/validator.ts'
 import { FilterSteps } from '../../../src/base/filter/steps.ts'
 import type { JsonObject } from '../../../src/base/settings.ts'
 import { upTo } from '../../support/lists.ts'
 import { scaled, test } from '../../support/runner/tiers.ts'
 
-const STEPS = 1_000_000
+/** A value of this size may take a million steps. */
+const BYTES = 61_250
 const TOO_COSTLY = 'the value takes too much work to check, or is nested too deeply'
 
 function faultOf(schema: JsonObject): string | undefined {
@@ -21,8 +22,8 @@ function faultOf(schema: JsonObject): string | undefined {
 function checker(schema: JsonObject) {
   const compiled = compileSchema(schema)
   assert.ok('check' in compiled, JSON.stringify(compiled))
-  return (value: unknown, stepsMax = STEPS) => {
-    const { mismatch } = compiled.check(value, stepsMax)
+  return (value: unknown, byteCount = BYTES) => {
+    const { mismatch } = compiled.check(value, byteCount)
     return mismatch && mismatchText(mismatch)
   }
 }
@@ -159,6 +160,12 @@ test('a schema that is invalid, unsupported or costly to compile is refused with
     ],
     [{ $async: true }, /\$async is not supported/],
     [{ unevaluatedProperties: false }, /unevaluatedProperties is not supported/],
+    [{ $id: `http://a/${'é'.repeat(100)}` }, /\$ids have more than 200 bytes/],
+    [{ x: { y: upTo(60).map((index) => ({ $id: `a${index}/` })) } }, /\$ids have more than 200 bytes/],
+    [{ x: upTo(3_001).map((index) => ({ $anchor: `a${index}` })) }, /more than 3000 keywords/],
+    [{ type: 'string', nullable: true }, /Add "null" to the types/],
+    [JSON.parse('{"properties":{"__proto__":false}}') as JsonObject, /__proto__ is not supported/],
+    [{ pattern: '[^\\p{Cc}\\_]' }, /the pattern .* is refused/],
     [{ pattern: '(' }, /the pattern '\(' is refused/],
     [{ pattern: '(a)\\1' }, /backreferences/],
     [{ pattern: '((((){999}){999}){999}){999}' }, /more than 3000 keywords/],
@@ -167,6 +174,19 @@ test('a schema that is invalid, unsupported or costly to compile is refused with
     [{ anyOf: upTo(5_000).map(() => false) }, /more than 3000 keywords|nested too deeply/],
   ]
   for (const [schema, reason] of cases) assert.match(faultOf(schema) ?? 'accepted', reason)
+})
+
+test('long texts in any script, and large maps, stay within their steps @long', () => {
+  const map = {
+    propertyNames: { pattern: '^\\d+$' },
+    additionalProperties: { type: 'number' },
+    maxProperties: 99_999,
+  }
+  for (const [schema, value] of [
+    [{ pattern: '^[a-zA-Z0-9а-яА-ЯёЁ .,!?-]+$' }, 'Привет, как дела? '.repeat(10_000)],
+    [map, Object.fromEntries(upTo(30_000).map((index) => [index, 1]))],
+  ] as const)
+    assert.equal(checker(schema)(value, Buffer.byteLength(JSON.stringify(value))), undefined)
 })
 
 test('the work for a value ends at the limit of steps @long', () => {

@@ -10,15 +10,13 @@ import type { Topic } from '../../../base/topic.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import type * as Library from '../../../base/json-schema/validator.ts'
-import type { Compiled, Mismatch, CheckResult } from '../../../base/json-schema/validator.ts'
+import { mismatchText, type Mismatch } from '../../../base/json-schema/mismatch.ts'
+import type { CheckResult, Compiled } from '../../../base/json-schema/validator.ts'
 
 type Schema = NonNullable<TopicConfig['schema']>
 
 /** Parsing cannot be interrupted, and takes up to 30 times the value's size in memory. */
 const VALUE_BYTES_MAX = 1024 * 1024
-/** The steps that the check of a value may take. Ordinary values need about one for each byte. */
-const STEPS_PER_VALUE = 20_000
-const STEPS_PER_BYTE = 16
 /** A check lets other callers go first after this many bytes and steps: a few milliseconds. */
 const COST_PER_TURN = 256 * 1024
 /** The cost of a value besides its bytes and steps, and of a mismatch. */
@@ -161,12 +159,7 @@ function verdictOn({ form, value }: Pick<RecordDraft, 'form' | 'value'>, compile
   if (form === 'text' || form === 'bytes') return failed('form', `is ${form}, not JSON`)
   const parsed = form === 'json' || isUtf8(value) ? parseJsonIfValid(asBuffer(value).toString()) : undefined
   if (parsed === undefined) return failed('form', 'is not JSON')
-  return compiled.check(parsed, STEPS_PER_VALUE + STEPS_PER_BYTE * value.length)
-}
-
-/** Such as `/total must be number`. */
-export function mismatchText({ pointer, detail }: Mismatch): string {
-  return `${pointer === '' ? 'the value' : pointer} ${detail}`
+  return compiled.check(parsed, value.length)
 }
 
 function schemaMismatch({ name }: Topic, errors: readonly PlacedMismatch[]): SynodError {

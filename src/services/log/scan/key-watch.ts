@@ -55,6 +55,8 @@ export class KeyWatch {
   readonly #commons: WatchResources
   readonly #keys = new Map<number, WatchedKey>()
   readonly #waiters = new Waiters<KeyReader>()
+  /** The waiting readers that stop at an offset, which the log can reach without a record of their keys. */
+  readonly #ends = new Map<KeyReader, number>()
   readonly #abort = new AbortController()
   #failure: { readonly error: unknown } | undefined
 
@@ -111,23 +113,26 @@ export class KeyWatch {
   }
 
   /**
-   * Waits for a record that may have one of the reader's keys. If none arrives, the result has no batches, and its `nextOffset` says how
-   * far the log was checked. Rejects if the watch fails or is stopped.
+   * Waits for a record that may have one of the reader's keys, or for the log to reach `untilOffset`. Without such a record, the result has
+   * no batches, and its `nextOffset` says how far the log was checked. Rejects if the watch fails or is stopped.
    */
   async next(
     reader: KeyReader,
     fromOffset: number,
     waitMs: number,
     signal: AbortSignal | undefined,
+    untilOffset?: number,
   ): Promise<{ readonly read: ReadResult; readonly offsets: readonly number[] }> {
     if (this.#failure !== undefined) throw this.#failure.error
     const news = (reader.news = [])
     reader.newest = undefined
+    if (untilOffset !== undefined) this.#ends.set(reader, untilOffset)
     try {
       await this.#waiters.next(reader, waitMs, this.#commons.timers, signal)
       return { read: reader.newest ?? this.state, offsets: mergedFrom(news, fromOffset) }
     } finally {
       reader.news = reader.newest = undefined
+      this.#ends.delete(reader)
     }
   }
 
@@ -180,6 +185,7 @@ export class KeyWatch {
         this.#waiters.wake(reader)
       }
     }
+    for (const [reader, end] of this.#ends) if (read.nextOffset >= end) this.#waiters.wake(reader)
   }
 
   #sweep(): void {

@@ -162,12 +162,13 @@ class SelectedRead {
     if (candidates.length > 0) return this.#scanUpTo(watch.state.nextOffset, candidates)
     this.#latest = watch.state
     this.#position = Math.max(this.#position, this.#within(watch.state.nextOffset))
-    return this.#leftMs > 0 ? this.#waitForKeys(watch, reader) : watch.state
+    const waits = this.#leftMs > 0 && this.#position < (this.#request.untilOffset ?? Infinity)
+    return waits ? this.#waitForKeys(watch, reader) : watch.state
   }
 
   async #waitForKeys(watch: KeyWatch, reader: KeyReader): Promise<ReadResult> {
     const { read, offsets } = await watch
-      .next(reader, this.#position, this.#leftMs, this.#request.signal)
+      .next(reader, this.#position, this.#leftMs, this.#request.signal, this.#request.untilOffset)
       .catch((error: unknown) => {
         if (
           watch.offsetsFrom(reader, this.#position).length === 0 &&

@@ -43,6 +43,23 @@ test('live readers with a selection @long', async (t) => {
     )
 
     await t.test(
+      `${where}, a reader of a key stops at its end, although no record has that key`,
+      async () => {
+        const fromOffset = end()
+        const request = {
+          selection: { keys: ['none'] },
+          fromOffset,
+          untilOffset: fromOffset + 1,
+          waitMs: 20_000,
+        }
+        const reading = read(at, { ...request, isFollowing: true })
+        await cluster.pass(200)
+        await put(['other', 'other'])
+        assert.equal((await cluster.finish(reading, { withinMs: 1_000 })).nextOffset, fromOffset + 1)
+      },
+    )
+
+    await t.test(
       `${where}, a reader that comes back late does not scan what was ruled out meanwhile`,
       async () => {
         const selection = { keys: ['ada', 'bob'], filter: '-skip' }
