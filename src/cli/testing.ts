@@ -29,6 +29,8 @@ export interface TestCluster {
   readonly kafka: string
   /** Holds the data, and a log for each broker, until the cluster stops. */
   readonly folder: string
+  /** The secrets of the API keys that the file in `apply` declares, by name. With any of them, the cluster needs credentials. */
+  readonly apiKeys: Readonly<Record<string, string>>
   /** The id of the running broker that leads a partition (default: 0). Rejects if the topic is missing, or has had no leader for 10 s. */
   leaderOf(topic: string, partition?: number): Promise<string>
   /** Kills a broker with SIGKILL, and resolves when its process is gone. Rejects if it is not running. */
@@ -44,12 +46,13 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   if (typeof options !== 'object') throw new TypeError('startCluster takes options, such as { brokers: 1 }.')
   const apply = options.apply === undefined ? [] : ['--apply', options.apply]
   const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(options.brokers ?? 3), ...apply])
-  const { brokers, folder } = await dev.ask<Pick<TestCluster, 'brokers' | 'folder'>>()
+  const { brokers, folder, apiKeys } = await dev.ask<Pick<TestCluster, 'brokers' | 'folder' | 'apiKeys'>>()
   return {
     brokers,
     urls: brokers.map(({ url }) => url),
     kafka: brokers.map(({ kafka }) => kafka).join(','),
     folder,
+    apiKeys,
     leaderOf: async (topic, partition) =>
       (await dev.ask<{ broker: string }>({ command: 'leader', topic, partition })).broker,
     kill: async (broker) => void (await dev.ask({ command: 'kill', broker })),

@@ -5,7 +5,7 @@ import { plural } from '../../base/display/words.ts'
 import { messageOf, SynodError } from '../../base/errors.ts'
 import { fitsPattern } from '../../base/json-schema/validator.ts'
 import { isJsonObject } from '../../base/json.ts'
-import { parseAmount, unitOf } from '../../base/sizes.ts'
+import { amountText, parseAmount, unitOf } from '../../base/sizes.ts'
 import { A_DURATION } from '../../base/time/duration.ts'
 import { parseTimestamp, timeText } from '../../base/time/timestamp.ts'
 import { GRANT_HINT } from '../../services/access/grants.ts'
@@ -200,11 +200,12 @@ function expectation(value: unknown, shape: Shape, name: string): string {
   if (first === 'integer') {
     const unit = unitOf(name)
     if (unit !== undefined && !Number.isInteger(value)) return `Use ${UNIT_TEXTS[unit]}${orNull}.`
-    const range =
-      maximum === Number.MAX_SAFE_INTEGER ? `of at least ${minimum}` : `from ${minimum} to ${maximum}`
-    return `Use a whole number ${range}${orNull}.`
+    const [least, most] = [amountText(name, minimum), amountText(name, maximum)]
+    const range = maximum === Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`
+    return `Use a ${unit ?? 'whole number'} ${range}${orNull}.`
   }
   if (first === 'array' && Array.isArray(value)) return `Use at most ${shape.maxItems} items.`
+  if (others.includes('string')) return description
   if (first !== 'string' || typeof value !== 'string') return `Use ${TYPE_TEXTS[first] ?? first}${orNull}.`
   if (value.length > (shape.maxLength ?? Infinity)) return `Use at most ${shape.maxLength} characters.`
   return name === 'grants' || name === 'within' ? GRANT_HINT : description

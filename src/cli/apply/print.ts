@@ -53,6 +53,14 @@ export async function printDeclaration(
   const topics = await mapConcurrently(own, READS_AT_ONCE, async (topic) => {
     return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [])] as const
   })
+  if (
+    own.some(({ name }) =>
+      webhooks.get(name)?.some(({ url }) => new URL(url).href !== `${new URL(url).origin}/`),
+    )
+  )
+    output.note(
+      'The file has the whole URLs of webhooks. If a path or query is a secret, replace it with a variable, as in ${SHOP_TOKEN}.',
+    )
   const content = {
     topics: sectionOf(topics),
     ...(permits(grants, 'admin') && (await accessSections(cluster, output))),

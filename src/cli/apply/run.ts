@@ -12,7 +12,7 @@ import type { Output } from '../process/output.ts'
 import { namesText, printable } from '../process/text.ts'
 import { issuerSteps, keySteps } from './access-steps.ts'
 import { DeclarationFile } from './file.ts'
-import { declarationShape, type Declaration } from './schema.ts'
+import { declarationShape, type Declaration, type Section } from './schema.ts'
 import { exactJson, stepText, stepTitle, type PlannedStep, type Planning, type PlanOptions } from './step.ts'
 import { topicSteps } from './topic-steps.ts'
 
@@ -26,7 +26,12 @@ export interface ApplyOptions extends PlanOptions {
 /** The fields of a step's response that the user must learn. */
 type Outcome = Partial<Pick<Schemas['CreatedApiKey'], 'secret' | 'ended' | 'brokersBehind'>>
 
-export async function applyFile(name: string, options: ApplyOptions, output: Output): Promise<void> {
+/** Resolves with the secrets of the API keys that it has created, by name. */
+export async function applyFile(
+  name: string,
+  options: ApplyOptions,
+  output: Output,
+): Promise<Section<string>> {
   const { cluster, json, dryRun = false } = options
   const file = new DeclarationFile(name)
   const caller = await dataOf(cluster.api.GET('/v1/whoami'))
@@ -37,6 +42,7 @@ export async function applyFile(name: string, options: ApplyOptions, output: Out
   const isUnconfirmed = risky.length > 0 && options.yes !== true
   const isShownOnly = dryRun || isUnconfirmed
   const reported: object[] = []
+  const apiKeys: Record<string, string> = {}
   const report = (step: PlannedStep, secret?: string): void => {
     const { run: _run, path: _path, ...fields } = step
     reported.push({ ...fields, secret: options.showSecrets ? secret : undefined })
@@ -48,6 +54,7 @@ export async function applyFile(name: string, options: ApplyOptions, output: Out
       const outcome = isShownOnly ? {} : await runStep(step, current, file, reported.length)
       const { secret, ended, brokersBehind = [] } = outcome
       report(step, secret)
+      if (step.kind === 'api-key' && secret !== undefined) apiKeys[step.name] = secret
       warnOfEndedWork(ended, ownerOf(step), output)
       warnIfBehind({ brokersBehind }, 'does not apply the change yet', output)
       if (step === firstAdmin)
@@ -58,6 +65,10 @@ export async function applyFile(name: string, options: ApplyOptions, output: Out
     const applied = !isShownOnly && reported.length === steps.length
     if (json === true) output.line(exactJson({ applied, steps: reported }))
   }
+  if (firstAdmin !== undefined && !isShownOnly)
+    planning.notes.push(
+      `The cluster now needs credentials. For the next run, set SYNOD_API_KEY to the secret of ${firstAdmin.name}.`,
+    )
   for (const note of new Set(planning.notes)) output.note(printable(note))
   if (isUnconfirmed && !dryRun) {
     const what = risky.map(
@@ -66,13 +77,18 @@ export async function applyFile(name: string, options: ApplyOptions, output: Out
     )
     throw await confirmationNeeded(cluster, `delete ${namesText(what)}`, [])
   }
-  if (json === true) return
-  const where = await whichCluster(cluster)
-  if (steps.length === 0) return output.line(`Nothing to do: ${where} matches ${name}.`)
-  const done = dryRun ? 'A dry run, so nothing has changed. It would' : 'Done:'
-  output.line(
-    `\n${done} ${countsText(steps, dryRun)} in ${where}.${isUnconfirmed ? ' That needs --yes.' : ''}`,
-  )
+  if (json !== true)
+    output.line(
+      summaryText(steps, await whichCluster(cluster), name, dryRun) +
+        (isUnconfirmed ? ' That needs --yes.' : ''),
+    )
+  return apiKeys
+}
+
+function summaryText(steps: readonly PlannedStep[], where: string, name: string, isDryRun: boolean): string {
+  if (steps.length === 0) return `Nothing to do: ${where} matches ${name}.`
+  const done = isDryRun ? 'A dry run, so nothing has changed. It would' : 'Done:'
+  return `\n${done} ${countsText(steps, isDryRun)} in ${where}.`
 }
 
 /** Deletions come last, so that nothing is lost if another step fails. */

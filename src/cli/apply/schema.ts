@@ -50,6 +50,12 @@ export const VARIABLE = /\$\{([A-Za-z_]\w*)\}/g
 
 const SIZE = `^[1-9][0-9]*(?:B|${SIZE_UNITS.map(([unit]) => unit).join('|')})?$`
 const NAME_HINT = 'A name begins with a letter or a digit, and continues with those, dots, dashes and _.'
+const TOPIC_SCHEMA: Shape = {
+  type: ['object', 'string', 'null'],
+  pattern: '^@.',
+  description:
+    "A JSON Schema for the values of new records, or the name of a file with one, as in '@order.json'.",
+}
 const SECRET: Shape = {
   type: 'string',
   pattern: VARIABLE.source,
@@ -67,7 +73,7 @@ export async function declarationShape(cluster: ClusterClient): Promise<Shape> {
   })
   const schedule = edited(body('ScheduleInput'), {}, ['delay', 'at', 'encoded', 'owner'])
   const sections = {
-    config: edited(topic.properties!['config']!, {}, TOOL_SETTINGS),
+    config: edited(topic.properties!['config']!, { schema: TOPIC_SCHEMA }, TOOL_SETTINGS),
     groups: section(body('GroupSpec'), GROUP_NAME, GROUP_NAME_HINT),
     webhooks: section(webhook, WEBHOOK_NAME, WEBHOOK_NAME_HINT),
     schedules: section(

@@ -1,9 +1,7 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
-import { compileNewSchema } from '../../base/json-schema/validator.ts'
-import type { JsonObject } from '../../base/settings.ts'
-import { isCompacted, TOPIC_SETTINGS, topicSettings } from '../../base/topic-settings.ts'
+import { isCompacted, TOPIC_SETTINGS } from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
@@ -18,15 +16,8 @@ import { namesText } from '../process/text.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredTopic, Section } from './schema.ts'
 import { allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
-import {
-  fieldChanges,
-  exactJson,
-  hasRight,
-  ONLY_NEW,
-  settingsChange,
-  type PlannedStep,
-  type Planning,
-} from './step.ts'
+import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
+import { withCheckedSchema } from './topic-schema.ts'
 import { groupSteps, scheduleSteps, webhookSteps, type TopicPlanning } from './work-steps.ts'
 
 const TOPIC = '/v1/topics/{topic}'
@@ -81,6 +72,7 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
       declared,
       path,
       isNew: before === undefined,
+      isClosed: declared.config?.closed ?? before?.config.closed ?? false,
       takesDeadLetters,
     }
     const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
@@ -95,15 +87,6 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
     ...parts.flatMap(({ work }) => work),
     ...(planning.prune === true ? await deletions(planning, extra, deadLetterTopics) : []),
   ]
-}
-
-/** Adds a fault if a broker would refuse the topic's schema. Returns the entry with the schema as a broker stores it, without bigints. */
-function withCheckedSchema({ file }: Planning, entry: DeclaredTopic, path: EntryPath): DeclaredTopic {
-  if (!entry.config?.schema) return entry
-  const schema = JSON.parse(exactJson(entry.config.schema)) as JsonObject
-  const problem = topicSettings.boundsProblem({ schema }) ?? compileNewSchema(schema).problem
-  if (problem !== undefined) file.fault([...path, 'config', 'schema'], problem.detail, problem.hint)
-  return { ...entry, config: { ...entry.config, schema } }
 }
 
 /** Only a caller with `observe` can count the brokers. */

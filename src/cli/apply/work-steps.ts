@@ -41,6 +41,8 @@ export interface TopicPlanning extends Planning {
   readonly declared: DeclaredTopic
   readonly path: EntryPath
   readonly isNew: boolean
+  /** Whether the topic will be closed. */
+  readonly isClosed: boolean
   /** Whether a topic will be fit for dead letters. Undefined if there will be no such topic. */
   readonly takesDeadLetters: (topic: string) => boolean | undefined
 }
@@ -130,14 +132,15 @@ function groupChange(
   const target = spec.config?.deadLetterTopic
   if (typeof target !== 'string') return change
   const [at, isFit] = [[...path, 'config', 'deadLetterTopic'], planning.takesDeadLetters(target)]
-  if (change.config.deadLetterTopic === undefined) return change
-  if (isFit === undefined) file.fault(at, `There is no topic ${target}.`, 'Add it below topics.')
-  else if (!isFit || target === topic)
+  const isChanged = change.config.deadLetterTopic !== undefined
+  if (isFit === undefined && isChanged) file.fault(at, `There is no topic ${target}.`, 'Add it below topics.')
+  else if (isFit === false || target === topic)
     file.fault(
       at,
       `${target} cannot take these dead letters.`,
       'Choose another topic, which has neither compaction nor a schema.',
     )
+  if (!isChanged) return change
   hasRight(planning, at, 'read', { topic })
   hasRight(planning, at, 'produce', { topic: target })
   return change
@@ -245,6 +248,8 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
       file.fault(path, `${name} needs one record.`, 'Give it one of value, text and base64.')
     const changes = before === undefined ? fieldChanges({}, spec) : fieldChanges(before, wanted)
     if (changes.length === 0) return []
+    if (planning.isClosed)
+      file.fault(path, 'A closed topic takes no schedule.', 'Remove it, or set closed: false.')
     const headers = { 'idempotency-key': randomUUID(), ...(before === undefined && ONLY_NEW) }
     const request = { params: paramsOf(name), headers, body: {}, bodySerializer: () => exactJson(spec) }
     const action = before === undefined ? 'create' : 'change'

@@ -26,6 +26,7 @@ For example:
       groups:
         mailer: { mode: queue }
   apiKeys:
+    ops: { grants: [admin] }
     shop: { grants: ['produce:orders'] }
 
 To begin with what a cluster has: synod apply --print > synod.yaml`
@@ -49,8 +50,8 @@ export function addApply(program: Command, output: Output): void {
     .action(async (flags: Flags) => {
       const cluster = flags.cluster.with({ retry: { forMs: flags.retryFor, note: output.note } })
       if (flags.print === true) return printDeclaration(cluster, flags.json === true, output)
-      if (flags.schema !== true) return applyFile(flags.file, { ...flags, cluster }, output)
-      output.line(JSON.stringify(editorSchema(await declarationShape(cluster)), undefined, 2))
+      if (flags.schema !== true) await applyFile(flags.file, { ...flags, cluster }, output)
+      else output.line(JSON.stringify(editorSchema(await declarationShape(cluster)), undefined, 2))
     })
 }
 
@@ -60,10 +61,10 @@ export async function applyAtStart(
   urls: readonly string[],
   clusterSecret: string,
   output: Output,
-): Promise<void> {
+): ReturnType<typeof applyFile> {
   const retry = { forMs: RETRY_MS, note: () => {} }
   const cluster = new ClusterClient(urls, secretCredentials(clusterSecret)).with({ retry })
-  await applyFile(file, { cluster, showSecrets: true }, { ...output, line: output.note }).catch(
+  return applyFile(file, { cluster, showSecrets: true }, { ...output, line: output.note }).catch(
     (error: unknown) => {
       if (!(error instanceof CommandError) || error.hint?.includes('--yes') !== true) throw error
       throw new CommandError(EXIT.usage, error.message, {

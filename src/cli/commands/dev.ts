@@ -69,8 +69,8 @@ export function addDev(program: Command, output: Output): void {
     .action(async (options: DevOptions) => {
       try {
         const setUp: SetUp = async (urls, clusterSecret) => {
-          if (options.apply === undefined) return
-          await (await import('./apply.ts')).applyAtStart(options.apply, urls, clusterSecret, output)
+          if (options.apply === undefined) return {}
+          return (await import('./apply.ts')).applyAtStart(options.apply, urls, clusterSecret, output)
         }
         await (options.forTests === true ? runForTests : dev)(options, output, setUp)
       } catch (error) {

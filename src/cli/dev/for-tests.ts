@@ -20,8 +20,11 @@ import { untilReady } from './watch.ts'
 
 const LEADER_RETRY = { forMs: 10_000, note: () => {} }
 
-/** Runs when the brokers are ready, before that is reported. */
-export type SetUp = (urls: readonly string[], clusterSecret: string) => Promise<void>
+/** Runs when the brokers are ready, before that is reported. Resolves with the secrets of the API keys that it has created, by name. */
+export type SetUp = (
+  urls: readonly string[],
+  clusterSecret: string,
+) => Promise<Readonly<Record<string, string>>>
 
 /** Runs until the standard input closes, which it also does when the test's process is killed. Then removes the brokers and their data. */
 export async function runForTests(
@@ -45,11 +48,15 @@ export async function runForTests(
     }
     const start = async (): Promise<void> => {
       await startBrokers(supervisor)
-      await setUp(
+      const apiKeys = await setUp(
         supervisor.running.map(({ url }) => url),
         cluster.clusterSecret,
       )
-      reply({ folder, brokers: supervisor.running.map(({ id, url, kafka }) => ({ id, url, kafka })) })
+      reply({
+        folder,
+        apiKeys,
+        brokers: supervisor.running.map(({ id, url, kafka }) => ({ id, url, kafka })),
+      })
     }
     const started = start()
     let previous = started.catch(() => {})

@@ -3,6 +3,7 @@ import type { SynodRecord } from 'synod-client'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 import { listText } from '../../base/display/words.ts'
 import { isJsonObject } from '../../base/json.ts'
+import { amountText } from '../../base/sizes.ts'
 import { outColors } from './output.ts'
 
 const LINE_LENGTH = 80
@@ -37,7 +38,8 @@ export function printable(text: string): string {
 export function settingsText(config: object): string {
   const lines: string[] = []
   for (const [name, value] of Object.entries(config)) {
-    const setting = `${name}=${isJsonObject(value) ? '{…}' : JSON.stringify(value)}`
+    const text = typeof value === 'number' ? amountText(name, value) : JSON.stringify(value)
+    const setting = `${name}=${isJsonObject(value) ? '{…}' : text}`
     const longer = `${lines.at(-1)}  ${setting}`
     if (lines.length > 0 && longer.length <= LINE_LENGTH) lines[lines.length - 1] = longer
     else lines.push(setting)

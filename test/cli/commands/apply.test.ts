@@ -140,6 +140,23 @@ apiKeys:
       "2:20: The schema is refused, because the $ref '#/nowhere' is not in the schema.",
       '3:37: bad cannot take these dead letters.',
     ])
+    writeFileSync(join(folder, 'order.json'), '{"type":"object","requird":["id"]}')
+    const contradictory = `topics:
+  orders: { groups: { mailer: { config: { deadLetterTopic: failed } } } }
+  failed: { config: { schema: '@order.json' }, schedules: { a: { cron: '@daily', value: 1 } } }
+  shut: { config: { closed: true, schema: '@missing.json' }, schedules: { a: { cron: '@daily', value: 1 } } }`
+    assert.deepEqual(
+      (await faultsOf(contradictory)).map((fault) => fault!.replace(/ENOENT.*/, '…')),
+      [
+        '2:43: failed cannot take these dead letters.',
+        "3:82: The value does not match the topic's schema: the value must be object.",
+        '4:35: missing.json cannot be read: …',
+        '4:75: A closed topic takes no schedule.',
+      ],
+    )
+    const { out, err } = await apply("topics: { fresh: { config: { schema: '@order.json' } } }", '--dry-run')
+    assert.match(out, /config.schema.type: object/)
+    assert.match(err, /synod.yaml:1:30: 'requird' is not a keyword.* Did you mean 'required'/)
     assert.deepEqual(await faultsOf('topics:\n  a:\n  a:\n'), ['3:3: Map keys must be unique.'])
     assert.deepEqual(await faultsOf('topics:\n  orders:\napiKeys:', { SYNOD_API_KEY: shopKey }), [
       '2:3: This needs manage:orders, which shop does not have.',

@@ -20,7 +20,7 @@ test('synod group @long', async (t) => {
     await assert.rejects(run(`create ${name} g --set retryMs=8`), { hint: /synod group set/ })
     assert.match(
       await run(`set ${name} g leaseMs=9000 maxAttempts=null`),
-      /leaseMs=9000 .*maxAttempts=null +retryMs=7/,
+      /leaseMs=9s .*maxAttempts=null +retryMs=7/,
     )
     assert.match(await run(`pause ${name} g`), /\n.*delivers no records until it is resumed/)
     assert.match(await run(`list ${name}`), /g +queue +paused +- +2 /)
@@ -71,17 +71,17 @@ test('synod group @long', async (t) => {
   })
 
   await t.test(
-    'parked prints all pages with exact values and harmless reasons, and replays or dismisses',
+    'records prints all pages with exact values and harmless reasons, and replays or dismisses',
     async () => {
       const { name, topic, fetch } = await scene([100], PARKING_QUEUE)
       const value = '{"id":12345678901234567890,"text":"}{"}'
       await api.post(`${topic}/records`).type('json').send(value).expect(201)
       let last = await fetch('limit=200')
       while (last.delivery !== undefined) last = await fetch(`wait=0&failed=${last.delivery}&reason=%1B[2J`)
-      const text = await run(`parked ${name} g`)
+      const text = await run(`records ${name} g --state parked`)
       assert.ok(text.includes(`0@100 ${value}\n`), text)
       assert.match(text, /after 1 attempt: \\x1b\[2J\n.*101 parked records/)
-      assert.equal((await run(`parked ${name} g --json`)).split('\n').length, 101)
+      assert.equal((await run(`records ${name} g --state parked --json`)).split('\n').length, 101)
       assert.match(await run(`seek ${name} g --to latest --dry-run`), /same position/)
       assert.equal(await run(`replay ${name} g 0@1 0@999`), 'Replayed 1 record.\n1 record was not parked.')
       assert.equal(await run(`dismiss ${name} g --all --yes`), 'Dismissed 100 records.')

@@ -34,7 +34,7 @@ test('synod topic @long', async (t) => {
     const { name, run } = await scene(t)
     assert.equal(
       await run(`topic set ${name} retentionBytes=20MiB retentionMs=null`),
-      `Changed ${name}: retentionMs=null  retentionBytes=20971520`,
+      `Changed ${name}: retentionMs=null  retentionBytes=20MiB`,
     )
   })
 

@@ -21,10 +21,17 @@ async function assertDown(urls: readonly string[]): Promise<void> {
 
 test('a cluster starts with what its file declares, or not at all', async (t) => {
   const apply = `${tempDir(t)}/synod.yaml`
-  writeFileSync(apply, 'topics: { orders: { partitions: 2 } }')
+  writeFileSync(
+    apply,
+    "topics: { orders: { partitions: 2 } }\napiKeys: { shop: { grants: ['produce:orders'] } }",
+  )
   const cluster = await startCluster({ brokers: 1, apply })
   t.after(cluster.stop)
   assert.equal(await cluster.leaderOf('orders', 1), '1')
+  await createSynodClient(cluster.urls, { apiKey: cluster.apiKeys['shop']! }).produce('orders', [
+    { value: 1 },
+  ])
+  await assert.rejects(createSynodClient(cluster.urls).readPage('orders'), { code: 'unauthenticated' })
   writeFileSync(apply, 'topic:')
   await assert.rejects(startCluster({ brokers: 1, apply }), /synod.yaml:1:1: There is no field 'topic'/)
 })

@@ -9,7 +9,7 @@ import os
 import shutil
 import subprocess
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -40,6 +40,8 @@ class Cluster:
     """The Kafka addresses of all brokers, separated by commas as in `bootstrap.servers`."""
     folder: Path
     """Holds the data, and a log for each broker, until the cluster stops."""
+    api_keys: Mapping[str, str]
+    """The secrets of the API keys that the file in `apply` declares, by name."""
 
     def __init__(self, process: subprocess.Popen[str]) -> None:
         self._process = process
@@ -50,6 +52,7 @@ class Cluster:
         self.urls = [broker.url for broker in self.brokers]
         self.kafka = ",".join(broker.kafka for broker in self.brokers)
         self.folder = Path(ready["folder"])
+        self.api_keys = ready["apiKeys"]
 
     def leader_of(self, topic: str, partition: int = 0) -> str:
         """The id of the running broker that leads a partition. Raises if the topic is missing, or has had no leader for 10 s."""
@@ -91,9 +94,14 @@ class Cluster:
 
 
 @contextmanager
-def start_cluster(brokers: int = 3) -> Iterator[Cluster]:
-    """Runs a cluster of 1 to 7 brokers for the `with` block. One broker starts faster, but the cluster does not survive its death."""
+def start_cluster(brokers: int = 3, apply: str | Path | None = None) -> Iterator[Cluster]:
+    """
+    Runs a cluster of 1 to 7 brokers for the `with` block. One broker starts faster, but the cluster does not survive its death.
+    `apply`: a synod.yaml, with whose topics, groups and API keys the cluster starts.
+    """
     command = [_find_synod(), "dev", "--for-tests", "--brokers", str(brokers)]
+    if apply is not None:
+        command += ["--apply", str(apply)]
     pipe = subprocess.PIPE
     with subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=pipe, encoding="utf-8") as process:
         try:
