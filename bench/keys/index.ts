@@ -103,7 +103,7 @@ async function measureReads(topicUrl: string, recordCount: number): Promise<void
             cursor: string
           }
           count += page.records.length
-          from = `cursor=${page.cursor}`
+          from = `from=cursor:${page.cursor}`
         }
       }),
     )

@@ -22,7 +22,7 @@ func generatedAPI(ctx context.Context, client *synod.Client, stubURL string) {
 	later := must(api.ProduceRecordWithResponse(ctx, "logs", delayed, "a"))
 	assert(later.JSON202.Schedule != nil, "The schedule has no name.")
 
-	webhook := must(api.PutWebhookWithResponse(ctx, "logs", "shop", generated.WebhookSpec{Url: stubURL + "/hook"}))
+	webhook := must(api.PutWebhookWithResponse(ctx, "logs", "shop", nil, generated.WebhookSpec{Url: stubURL + "/hook"}))
 	contains(*webhook.JSON201.Secret, "whsec_")
 	same(must(api.TestWebhookWithResponse(ctx, "logs", "shop")).JSON200.Delivered, true)
 	must(api.DeleteWebhookWithResponse(ctx, "logs", "shop"))

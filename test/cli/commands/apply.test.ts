@@ -225,7 +225,7 @@ apiKeys: {}`
         'delete group mailer',
         'delete webhook shop',
         'delete schedule weekly',
-        ...['failed', 'fresh', 'late'].map((name) => `delete topic ${name}`),
+        ...['failed', 'fresh', 'late', 'typed'].map((name) => `delete topic ${name}`),
         'delete api-key shop',
       ])
       await api

@@ -23,7 +23,14 @@ function topicAt(url: string, name = 'accounts') {
   const api = supertest(`${url}/v1/topics/${name}`)
   const set = (value: string, key = 'ada') => api.put(`/values/${key}`).type('text').send(value)
   const texts = async (cursor: string) =>
-    textsOf((await api.get('/records').query({ cursor }).expect(200)).body.records)
+    textsOf(
+      (
+        await api
+          .get('/records')
+          .query({ from: `cursor:${cursor}` })
+          .expect(200)
+      ).body.records,
+    )
   return {
     api,
     set,
@@ -69,7 +76,10 @@ async function checkNames(topic: Accounts, kept: Mark, lost: Mark): Promise<void
 
   assert.deepEqual(await topic.texts(kept.cursor), ['fresh', 'later'])
   assert.deepEqual(await topic.texts(fresh.cursor), ['later'])
-  const { body: problem } = await api.get('/records').query({ cursor: lost.cursor }).expect(410)
+  const { body: problem } = await api
+    .get('/records')
+    .query({ from: `cursor:${lost.cursor}` })
+    .expect(410)
   assert.equal(problem.code, 'history-lost')
   assert.deepEqual(await topic.texts(problem.cursor), ['fresh', 'later'])
   await api

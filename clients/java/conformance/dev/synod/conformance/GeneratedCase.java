@@ -26,7 +26,7 @@ final class GeneratedCase {
     check(produce(records, "1h").getSchedule().startsWith("auto-"), "The schedule has no name.");
 
     WebhooksApi webhooks = new WebhooksApi(client.api());
-    String secret = webhooks.putWebhook("logs", "shop", new WebhookSpec().url(stubUrl + "/hook")).getSecret();
+    String secret = webhooks.putWebhook("logs", "shop", new WebhookSpec().url(stubUrl + "/hook"), null).getSecret();
     check(secret.startsWith("whsec_"), "The secret is " + secret + ".");
     same(webhooks.testWebhook("logs", "shop").getDelivered(), true);
     webhooks.deleteWebhook("logs", "shop");
