@@ -3,7 +3,6 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
-import { minifySync } from 'oxc-minify'
 
 const GZIP_BYTES_MAX = 188_000
 /** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
@@ -78,6 +77,8 @@ async function renderDocs(frame) {
 }
 
 async function bundleScripts() {
+  // Its binary is loaded only now, so that `npm start` can first explain an unsupported platform.
+  const { minifySync } = await import('oxc-minify')
   // These come first, because the page needs the name of the worker.
   const parts = await build({
     ...OPTIONS,
@@ -107,7 +108,10 @@ async function bundleScripts() {
   const files = new Map(
     [parts, page, docs]
       .flatMap(({ outputFiles }) => outputFiles)
-      .map(({ path, contents }) => [basename(path), gzipSync(shrunk(path, contents), { level: 9 })]),
+      .map(({ path, contents }) => [
+        basename(path),
+        gzipSync(shrunk(path, contents, minifySync), { level: 9 }),
+      ]),
   )
   // The console never loads the files that only the documentation uses.
   const total = [parts, page]
@@ -130,7 +134,7 @@ async function bundleScripts() {
 }
 
 /** A second minifier saves another 2.5% of what browsers load, mostly by choosing names that compress better. */
-function shrunk(path, contents) {
+function shrunk(path, contents, minifySync) {
   if (!path.endsWith('.js')) return contents
   const options = { module: true, compress: { target: OPTIONS.target } }
   const { code, errors } = minifySync(path, Buffer.from(contents).toString(), options)
