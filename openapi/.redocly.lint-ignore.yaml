@@ -18,6 +18,7 @@ openapi.yaml:
     - '#/components/schemas/ProducedFrame'
     - '#/components/schemas/HeartbeatFrame'
     - '#/components/schemas/ResetFrame'
+    - '#/components/schemas/CompleteFrame'
     - '#/components/schemas/EndFrame'
     - '#/components/schemas/GoawayFrame'
     - '#/components/schemas/ErrorFrame'
