@@ -10,7 +10,7 @@ import type { Copy } from './recovery-plan.ts'
 const TIMEOUT_MS = 10_000
 const POLL_MS = 10
 /** How many group ids and revisions to skip after recovering the metadata. The surviving replica may have lagged, and not know the latest ones. */
-const IDS_SKIPPED = 100_000
+export const IDS_SKIPPED = 100_000
 /** The maximum number of groups in one call. */
 export const GROUPS_MAX = 1_000
 

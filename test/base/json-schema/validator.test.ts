@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { compilePattern } from '../../../src/base/json-schema/pattern.ts'
 import { mismatchText } from '../../../src/base/json-schema/mismatch.ts'
 import { compileSchema, specificationFault } from '../../../src/base/json-schema/validator.ts'
-import { FilterSteps } from '../../../src/base/filter/steps.ts'
+import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
 import type { JsonObject } from '../../../src/base/settings.ts'
 import { upTo } from '../../support/lists.ts'
 import { scaled, test } from '../../support/runner/tiers.ts'
@@ -143,9 +143,17 @@ test('patterns match the same texts as those of the runtime @scaled', () => {
       const matches = compilePattern(source, () => {})
       // V8 tries an empty match inside a surrogate pair, against the specification.
       const native = new RegExp(`^[^]*?(?:${source})`, 'u')
-      for (const text of all) assert.equal(matches(text, new FilterSteps()), native.test(text), text)
+      for (const text of all)
+        try {
+          assert.equal(matches(text, new FilterSteps(100_000)), native.test(text), text)
+        } catch (error) {
+          // Some nested repetitions backtrack for hours. A broker gives up on them too, and fast-check fails if it must skip many.
+          fc.pre(!(error instanceof TooManySteps))
+          throw error
+        }
     }),
-    { numRuns: scaled(2_000) },
+    // The seed is fixed, because nothing can interrupt the runtime's matcher at an unlucky pattern.
+    { numRuns: scaled(2_000), maxSkipsPerRun: 1, seed: 1 },
   )
 })
 

@@ -1,5 +1,6 @@
 import type { TopicId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
+import { IDS_SKIPPED } from '../../../../src/broker/recovery/survivor-calls.ts'
 import type { Judge } from '../../harness/judge.ts'
 
 /** The times of a request and its response. `endMs` is Infinity while the outcome is unknown. */
@@ -125,7 +126,8 @@ export class TopicOracle {
     const revisionCounts = new Map<string, number>()
     for (const { name, revision } of this.#topics.values()) {
       counts.set(name, (counts.get(name) ?? 0) + 1)
-      revisionCounts.set(name, (revisionCounts.get(name) ?? 0) + revision - 1)
+      // Each recovery of the metadata skips revisions.
+      revisionCounts.set(name, (revisionCounts.get(name) ?? 0) + ((revision - 1) % IDS_SKIPPED))
     }
     for (const [name, count] of revisionCounts) {
       const alterationCount = this.#alterationCounts.get(name) ?? 0
