@@ -23,7 +23,7 @@ export interface LeaseContent {
   readonly gaps: RecordRun[]
   /** Why a record could not be read. */
   error: SynodError | undefined
-  /** False if reading stopped because the client had used up its share of the broker's memory (`FetchRequest.reserve` refused). */
+  /** False if reading stopped because the client had left, or had used up its share of the broker's memory (`FetchRequest.reserve` refused). */
   hasSpace: boolean
 }
 
@@ -39,7 +39,7 @@ export async function readLease(
   log: Pick<PartitionLog, 'batchAt'>,
   { topic, shard, group, holder }: Origin,
   lease: Lease,
-  { limit, bytesMax, reserve }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve'>,
+  { limit, bytesMax, reserve, signal }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve' | 'signal'>,
 ): Promise<LeaseContent> {
   const content: LeaseContent = {
     records: [],
@@ -86,7 +86,8 @@ export async function readLease(
           const term = otherTermAt(topic, partition, record.offset)
           records.push({ partition, batch, record, attempt, source, fence, term })
         }
-        content.hasSpace = reserve?.(bytes - bytesBefore) ?? true
+        // An aborted fetch has returned already, so its caller would never release what is reserved now.
+        content.hasSpace = signal?.aborted !== true && (reserve?.(bytes - bytesBefore) ?? true)
         isFull ||= bytes > bytesMax || !content.hasSpace
       }
     } catch (error) {

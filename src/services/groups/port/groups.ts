@@ -199,7 +199,7 @@ export interface FetchRequest {
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
   readonly signal: WaitSignal | undefined
-  /** Reserves broker memory for bytes read for this client. If it returns false, the fetch stops reading further records. */
+  /** Reserves broker memory for bytes read for this client. If it returns false, the fetch stops reading. It is not called after an abort. */
   readonly reserve?: ((byteCount: number) => boolean) | undefined
 }
 

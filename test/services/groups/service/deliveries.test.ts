@@ -38,6 +38,17 @@ for (const mode of GROUP_MODES) {
     assert.deepEqual([valuesOf(first), heldBytes, valuesOf(await fetch())], ['abcd', 4, 'ef'])
   })
 
+  test(`${mode}: a fetch whose client has left reserves no more memory, which its caller would never free @long`, async (t) => {
+    const { produce, fetch } = await groupScene(t, { mode })
+    for (const letters of ['ab', 'cd', 'ef']) await produce(letters)
+    const left = new AbortController()
+    let reserveCount = 0
+    const reserve = () => (left.abort(), ++reserveCount > 0)
+    assert.equal(valuesOf(await fetch({ signal: left.signal, reserve })), '')
+    assert.notEqual(valuesOf(await fetch({ waitMs: 10_000 })), '')
+    assert.equal(reserveCount, 1)
+  })
+
   test(`${mode}: a fetch without room does not release what its repetition has delivered @long`, async (t) => {
     const { produce, fetch } = await groupScene(t, { mode })
     for (const letters of ['ab', 'cd']) await produce(letters)
