@@ -74,14 +74,16 @@ const FOR_NODE = {
  * each dynamic import.
  */
 const APART = [
-  { imported: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' },
+  { imported: '.*/aws-library.ts', entry: 'src/base/object-store/aws-library.ts', file: 'aws-library.js' },
+  // A thread runs this one, so no module imports it.
+  { entry: 'src/services/log/blocks/parquet-worker.ts', file: 'parquet-worker.js' },
   {
     imported: '.*/json-schema/validator.ts',
     entry: 'src/base/json-schema/validator.ts',
     file: 'schema-validator.js',
   },
 ]
-const apartBuilds = APART.map(({ imported, entry = imported, file }) =>
+const apartBuilds = APART.map(({ entry, file }) =>
   build({
     ...FOR_NODE,
     entryPoints: [entry],
@@ -93,7 +95,7 @@ const apartBuilds = APART.map(({ imported, entry = imported, file }) =>
 const librariesApart = {
   name: 'libraries apart',
   setup(bundler) {
-    for (const { imported, file } of APART)
+    for (const { imported, file } of APART.filter((each) => 'imported' in each))
       bundler.onResolve({ filter: new RegExp(`^${imported}$`) }, () => ({
         path: `./${file}`,
         external: true,

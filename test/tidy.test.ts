@@ -168,12 +168,12 @@ describe('the house', () => {
             'src/api/service/schemas/topic-schema.ts',
             // Few clusters get batches with zstd.
             'src/base/codec/kafka/zstd.ts',
+            // Only a target in S3 needs Amazon's SDK.
+            'src/base/object-store/s3-store.ts',
             // Most brokers have no Kafka port.
             'src/broker/gateways.ts',
             // Only the commands that read a backup need the library for schemas.
             'src/cli/backup/format.ts',
-            // Only a backup in S3 needs Amazon's SDK.
-            'src/cli/backup/stores/s3-store.ts',
             // Most clusters start without a synod.yaml.
             'src/cli/commands/dev.ts',
             'src/cli/commands/program.ts',

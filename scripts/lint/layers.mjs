@@ -113,11 +113,11 @@ export const ONLY = {
     'src/replication/shards/command-entries.ts',
   ],
   'src/api': PORTS,
-  // A backup checks and cuts segments with the code of the brokers.
+  // A backup checks, cuts and stores segments with the code of the brokers.
   'src/cli': [
     ...PORTS,
     ...inside('src/broker', 'broker.ts config'),
-    'src/services/log/records/segments.ts',
+    ...inside('src/services/log', 'records/segments.ts blocks/block.ts blocks/codec-thread.ts'),
     CLIENT,
   ],
   console: [...IN_BROWSER, SERVED, CLIENT],

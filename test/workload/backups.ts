@@ -3,12 +3,12 @@ import { createBackup } from '../../src/cli/backup/create.ts'
 import type { BackupJob } from '../../src/cli/backup/job.ts'
 import { planRestore } from '../../src/cli/backup/restore-plan.ts'
 import { restoreTopics } from '../../src/cli/backup/restore.ts'
-import type { BackupStore } from '../../src/cli/backup/stores/store.ts'
 import { verifyBackups } from '../../src/cli/backup/verify.ts'
 import { ClusterClient } from '../../src/cli/client/cluster-client.ts'
 import { isProblemWith } from '../../src/cli/client/errors.ts'
 import { CommandError, EXIT } from '../../src/cli/process/errors.ts'
 import { Violation } from '../sim/harness/judge.ts'
+import { MemoryObjectStore } from '../support/memory/object-store.ts'
 import { sleep, type Run } from './stage.ts'
 
 /** The code of `synod backup`, with a target in memory. */
@@ -25,7 +25,7 @@ export class Backups {
     this.#run = run
     this.#job = {
       cluster: cluster.with({ retry: { forMs: 120_000, note() {} }, isRepeatable: true, tryMs: 5_000 }),
-      store: memoryStore(),
+      store: new MemoryObjectStore(),
       reporter: { begin() {}, advance() {}, warn() {} },
     }
   }
@@ -61,19 +61,5 @@ export class Backups {
     if (!isProblemWith(failed.error, 'not-enough-brokers')) throw failed.error
     await sleep(500)
     await this.restore()
-  }
-}
-
-function memoryStore(): BackupStore {
-  const files = new Map<string, Buffer>()
-  return {
-    target: 'memory',
-    put: async (name, bytes) => void files.set(name, Buffer.from(bytes)),
-    get: async (name) => files.get(name),
-    remove: async (name) => void files.delete(name),
-    list: async (folder) =>
-      [...files]
-        .filter(([name]) => name.startsWith(`${folder}/`))
-        .map(([name, { length }]) => ({ name, bytes: length, modifiedMs: Date.now() })),
   }
 }

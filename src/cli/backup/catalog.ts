@@ -1,4 +1,5 @@
 // Lists the backups of a target, and picks the one that the user asked for.
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { matchesPattern } from '../../services/access/key-patterns.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -14,7 +15,6 @@ import {
   type OmittedTopic,
   type SavedTopic,
 } from './format.ts'
-import type { BackupStore } from './stores/store.ts'
 
 export interface TopicContents {
   readonly name: string
@@ -82,7 +82,7 @@ export function backupSummary({ topics, keys, issuers, ...head }: Manifest): Bac
 
 /** Summarizes the backups of a target, keeping only one manifest in memory at a time. */
 export async function readCatalog(
-  store: BackupStore,
+  store: ObjectStore,
   onEach?: (manifest: Manifest) => void,
 ): Promise<Catalog> {
   const backups: BackupSummary[] = []
@@ -109,7 +109,7 @@ export function omissionText(omitted: readonly OmittedTopic[]): string {
   ].join('\n')
 }
 
-export function noBackupError({ target }: BackupStore): CommandError {
+export function noBackupError({ target }: ObjectStore): CommandError {
   return new CommandError(EXIT.refused, `${target} holds no backup.`, {
     hint: sh`To take one, run: synod backup create ${target}`,
   })
@@ -121,7 +121,7 @@ export function noBackupError({ target }: BackupStore): CommandError {
  * DamagedBackupError.
  */
 export async function chooseBackup(
-  store: BackupStore,
+  store: ObjectStore,
   catalog: Catalog,
   query: BackupQuery,
 ): Promise<Manifest> {

@@ -2,6 +2,7 @@
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { parseJsonIfValid } from '../../base/json.ts'
 import { hasCode } from '../../base/errors.ts'
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 import {
@@ -21,7 +22,6 @@ import {
   type SavedPartition,
   type SavedTopic,
 } from './format.ts'
-import type { BackupStore } from './stores/store.ts'
 
 export interface ListItems {
   readonly groups: Schemas['GroupCopy'] & { readonly name: string }
@@ -54,14 +54,14 @@ function isCovered({ start, end, blocks }: SavedPartition): boolean {
 
 /** Reads and validates one saved page of groups, schedules or webhooks. Errors: DamagedBackupError. */
 export function readList<Kind extends ListName>(
-  store: BackupStore,
+  store: ObjectStore,
   kind: Kind,
   block: Block,
 ): Promise<ListItems[Kind][]> {
   return readItems(store, kind, block)
 }
 
-async function readItems<Item>(store: BackupStore, kind: ListName | 'spans', block: Block): Promise<Item[]> {
+async function readItems<Item>(store: ObjectStore, kind: ListName | 'spans', block: Block): Promise<Item[]> {
   const text = (await readBlock(store, block)).toString()
   const items = parseJsonIfValid(text) as Item[] | undefined
   if (items === undefined) throw new DamagedBackupError(block.file, 'is not JSON')
@@ -72,7 +72,7 @@ async function readItems<Item>(store: BackupStore, kind: ListName | 'spans', blo
 }
 
 /** Reads the segments in one backup file, and validates them as a broker would. Errors: DamagedBackupError. */
-export async function readRecordBlock(store: BackupStore, block: RecordBlock): Promise<Segment[]> {
+export async function readRecordBlock(store: ObjectStore, block: RecordBlock): Promise<Segment[]> {
   const bytes = await readBlock(store, block)
   let segments: Segment[]
   try {
@@ -92,6 +92,6 @@ export async function readRecordBlock(store: BackupStore, block: RecordBlock): P
 }
 
 /** Which transactions wrote the records of a block. Errors: DamagedBackupError. */
-export async function readSpans(store: BackupStore, { spans }: RecordBlock): Promise<TransactionSpan[]> {
+export async function readSpans(store: ObjectStore, { spans }: RecordBlock): Promise<TransactionSpan[]> {
   return spans === undefined ? [] : readItems(store, 'spans', spans)
 }

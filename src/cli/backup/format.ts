@@ -4,8 +4,8 @@ import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { jsonFieldsOf } from '../../base/json.ts'
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import type { BackupStore } from './stores/store.ts'
 
 /** A compressed file that never changes. Several backups may share it. */
 export interface Block {
@@ -108,7 +108,7 @@ export function manifestFile(id: string): string {
   return `backups/${id}.json`
 }
 
-export async function backupIds(store: BackupStore): Promise<string[]> {
+export async function backupIds(store: ObjectStore): Promise<string[]> {
   return (await store.list('backups')).flatMap(({ name }) => MANIFEST_FILE.exec(name)?.[1] ?? []).toSorted()
 }
 
@@ -116,13 +116,13 @@ export function sha256Of(content: string | Uint8Array): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
-export function writeManifest(store: BackupStore, backup: Manifest): Promise<void> {
+export function writeManifest(store: ObjectStore, backup: Manifest): Promise<void> {
   const file = { sha256: sha256Of(JSON.stringify([FORMAT, backup])), format: FORMAT, backup }
   return store.put(manifestFile(backup.id), Buffer.from(`${JSON.stringify(file)}\n`))
 }
 
 /** Returns undefined if the backup was deleted. Errors: DamagedBackupError. */
-export async function readManifest(store: BackupStore, id: string): Promise<Manifest | undefined> {
+export async function readManifest(store: ObjectStore, id: string): Promise<Manifest | undefined> {
   const name = manifestFile(id)
   const bytes = await store.get(name)
   if (bytes === undefined) return undefined
@@ -162,7 +162,7 @@ export function totalOf<Field extends string>(rows: readonly Record<Field, numbe
 }
 
 /** Returns a test of whether a block is in the store now, with the right size. It reads no block. */
-export async function storedBlocks(store: BackupStore): Promise<(block: Block) => boolean> {
+export async function storedBlocks(store: ObjectStore): Promise<(block: Block) => boolean> {
   const sizes = new Map((await store.list('blocks')).map(({ name, bytes }) => [name, bytes]))
   return ({ file, bytes }) => sizes.get(file) === bytes
 }
@@ -170,11 +170,11 @@ export async function storedBlocks(store: BackupStore): Promise<(block: Block) =
 /** Writes the new blocks of one backup. */
 export class BlockWriter {
   writtenBytes = 0
-  readonly #store: BackupStore
+  readonly #store: ObjectStore
   readonly #id: string
   #count = 0
 
-  constructor(store: BackupStore, id: string) {
+  constructor(store: ObjectStore, id: string) {
     this.#store = store
     this.#id = id
   }
@@ -190,7 +190,7 @@ export class BlockWriter {
 }
 
 /** The content of a block. Errors: DamagedBackupError. */
-export async function readBlock(store: BackupStore, { file, sha256, plainBytes }: Block): Promise<Buffer> {
+export async function readBlock(store: ObjectStore, { file, sha256, plainBytes }: Block): Promise<Buffer> {
   const packed = await store.get(file)
   if (packed === undefined) throw new DamagedBackupError(file, 'is missing')
   if (sha256Of(packed) !== sha256) throw new DamagedBackupError(file, 'does not match its checksum')

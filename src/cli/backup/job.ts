@@ -1,7 +1,7 @@
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { ProblemError } from '../client/errors.ts'
 import type { BlockWriter } from './format.ts'
-import type { BackupStore } from './stores/store.ts'
 
 /** How many partitions or blocks are processed at once. Each holds about three times the size of a block. */
 export const BLOCKS_AT_ONCE = 4
@@ -18,7 +18,7 @@ export interface BackupReporter {
 /** The dependencies of a backup command. `cluster` retries requests, because all of them are idempotent. */
 export interface BackupJob {
   readonly cluster: ClusterClient
-  readonly store: BackupStore
+  readonly store: ObjectStore
   readonly reporter: BackupReporter
 }
 

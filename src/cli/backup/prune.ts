@@ -1,9 +1,9 @@
 // Deletes old backups and unused blocks, without harming a backup that is running. DESIGN.md gives the argument.
 import { mapConcurrently } from '../../base/collections.ts'
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { readCatalog, type BackupSummary } from './catalog.ts'
 import { BLOCK_FILE, blocksOf, manifestFile, MARK_FILE } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
-import type { BackupStore } from './stores/store.ts'
 
 export interface Pruned {
   readonly deletedBackups: readonly string[]
@@ -15,11 +15,11 @@ const MARK_RENEWAL_MS = 5 * 60_000
 const MARK_LIFE_MS = 60 * 60_000
 
 const markFile = (id: string): string => `running/${id}`
-const putMark = (store: BackupStore, id: string) => store.put(markFile(id), Buffer.from(id))
+const putMark = (store: ObjectStore, id: string) => store.put(markFile(id), Buffer.from(id))
 
 /** Marks the target as in use by the backup `id` while `work` runs. */
 export async function whileMarked<Result>(
-  store: BackupStore,
+  store: ObjectStore,
   id: string,
   work: () => Promise<Result>,
 ): Promise<Result> {

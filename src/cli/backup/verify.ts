@@ -1,4 +1,5 @@
 import { mapConcurrently } from '../../base/collections.ts'
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { readList, readRecordBlock, readSpans, topicProblem } from './checks.ts'
 import {
   blocksOf,
@@ -11,7 +12,6 @@ import {
   type SavedTopic,
 } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
-import type { BackupStore } from './stores/store.ts'
 
 export interface BackupVerdict extends Pick<Manifest, 'omitted'> {
   readonly id: string
@@ -69,7 +69,7 @@ export async function verifyBackups(
 type BlockCheck = readonly [block: Block, read: () => Promise<unknown>]
 
 /** Pairs each file of a topic with a function that reads and validates it, exactly as a restore would. */
-function checksOf(store: BackupStore, { partitions, lists }: SavedTopic): BlockCheck[] {
+function checksOf(store: ObjectStore, { partitions, lists }: SavedTopic): BlockCheck[] {
   const records = partitions.flatMap(({ blocks }) => blocks)
   return [
     ...records.map((block): BlockCheck => [block, () => readRecordBlock(store, block)]),

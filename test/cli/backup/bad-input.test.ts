@@ -9,7 +9,7 @@ import {
   type Manifest,
   type SavedTopic,
 } from '../../../src/cli/backup/format.ts'
-import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
+import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
 import { getGroup, getTopic } from '../../../src/cli/client/calls.ts'
 import { COPY_OFFSET_MAX } from '../../../src/services/log/port/copy.ts'
 import { pluck } from '../../support/lists.ts'

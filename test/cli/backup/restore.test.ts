@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { writeManifest } from '../../../src/cli/backup/format.ts'
-import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
+import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
 import { getGroup, getTopic } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -25,9 +25,11 @@ const RESPONSES: Readonly<Record<string, string>> = {
 
 test('requests to S3 are signed with the credentials of a profile or a role @long', async (t) => {
   let signer = ''
+  let region: string | undefined
   let failuresLeft = 0
   const server = createServer(({ url = '', headers }, response) => {
     if (failuresLeft-- > 0) return void response.writeHead(503).end()
+    region = headers.authorization?.split('/')[2]
     signer = [
       /Credential=(\w+)/.exec(headers.authorization ?? '')?.[1],
       headers['x-amz-security-token'],
@@ -60,6 +62,11 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
     const { err } = await list(variables)
     assert.equal(signer, `${source},t`, err)
   }
+  const config = join(home, 'config')
+  writeFileSync(config, `[profile work]\nregion=eu-north-1\nendpoint_url=${url}\n`)
+  const profile = { AWS_PROFILE: 'work', AWS_SHARED_CREDENTIALS_FILE: file, AWS_CONFIG_FILE: config }
+  await list({ ...profile, AWS_ENDPOINT_URL: '' })
+  assert.deepEqual([signer, region], ['profile,t', 'eu-north-1'])
   // Amazon's SDK gives up after three attempts.
   failuresLeft = 3
   const { err } = await list(pod)

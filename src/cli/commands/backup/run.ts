@@ -1,13 +1,11 @@
 import type { SingleBar } from 'cli-progress'
 import { withCommas } from '../../../base/display/words.ts'
+import type { ObjectStore } from '../../../base/object-store/store.ts'
 import type { BackupJob, BackupReporter, SkippedItem } from '../../backup/job.ts'
-import { FolderStore } from '../../backup/stores/folder-store.ts'
-import { S3Store } from '../../backup/stores/s3-store.ts'
-import type { BackupStore } from '../../backup/stores/store.ts'
+import { openRetryingStore } from '../../backup/retrying-store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
 import type { RetryPolicy } from '../../client/retry.ts'
 import { RETRY_MS } from '../../process/arguments.ts'
-import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
 import { printable } from '../../process/text.ts'
@@ -24,7 +22,7 @@ export interface ClusterRunOptions extends RunOptions {
 
 /** One backup command: its target, its progress bar, its warnings and its result. */
 export class BackupRun implements BackupReporter {
-  readonly store: BackupStore
+  readonly store: ObjectStore
   readonly leftOut: SkippedItem[] = []
   readonly #output: Output
   readonly #isJson: boolean
@@ -39,7 +37,7 @@ export class BackupRun implements BackupReporter {
     this.#output = output
     this.#isJson = json === true
     this.#retry = { forMs: retryFor, note: (text) => this.note(text) }
-    this.store = storeAt(target, this.#retry)
+    this.store = openRetryingStore(target, this.#retry)
   }
 
   get elapsedMs(): number {
@@ -97,12 +95,4 @@ export class BackupRun implements BackupReporter {
     this.#bar?.stop()
     this.#bar = undefined
   }
-}
-
-/** Opens a backup target, which is a folder or an s3:// URL. Anything else fails with exit code `usage`. */
-function storeAt(target: string, retry: RetryPolicy): BackupStore {
-  if (target.startsWith('s3://')) return new S3Store(target, retry)
-  // An unset variable of a script, or another kind of URL, must not become a local folder.
-  if (target !== '' && !/^(\w+:\/|s3:)/i.test(target)) return new FolderStore(target)
-  throw new CommandError(EXIT.usage, `'${target}' is neither a folder nor of the form s3://bucket/prefix.`)
 }

@@ -57,7 +57,7 @@ export class DamagedBlockError extends Error {
   override readonly name = 'DamagedBlockError'
 }
 
-const MAGIC = Buffer.from('PAR1')
+export const PARQUET_MAGIC = Buffer.from('PAR1')
 
 /** Builds one block from the consecutive segments of a partition. It holds only the encoded file, and the segments of one row group. */
 export class BlockBuilder {
@@ -65,10 +65,10 @@ export class BlockBuilder {
   next: number
   plainBytes = 0
   /** The size of the file so far. */
-  bytes = MAGIC.length
+  bytes = PARQUET_MAGIC.length
   readonly #codec: BlockCodec
   readonly #from: number
-  readonly #parts: Uint8Array[] = [MAGIC]
+  readonly #parts: Uint8Array[] = [PARQUET_MAGIC]
   readonly #groups: RowGroup[] = []
   #waiting: Segment[] = []
   #waitingBytes = 0
@@ -139,7 +139,11 @@ export function verifyRowGroup(bytes: Uint8Array, group: RowGroup): void {
 }
 
 /** Verifies and decodes the bytes of a row group. Errors: `DamagedBlockError`. */
-export async function readRowGroup(codec: BlockCodec, bytes: Uint8Array, group: RowGroup): Promise<Segment[]> {
+export async function readRowGroup(
+  codec: BlockCodec,
+  bytes: Uint8Array,
+  group: RowGroup,
+): Promise<Segment[]> {
   verifyRowGroup(bytes, group)
   const decoded = await codec.decodeGroup(bytes, group)
   return segmentsOf(asBuffer(decoded))

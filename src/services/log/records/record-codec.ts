@@ -16,7 +16,7 @@ import { SynodError } from '../../../base/errors.ts'
 export const VALUE_BYTES_MAX = 10 * 1024 * 1024
 export const HEADERS_PER_RECORD_MAX = 0xffff
 /** The limits of the compact record encoding. A record beyond them is stored with wider length fields. HTTP's limits are lower. */
-const NARROW_MAX = {
+export const NARROW_MAX = {
   keyBytes: 64 * 1024,
   headers: 128,
   nameBytes: 256,
@@ -38,15 +38,15 @@ const NARROW_MAX = {
  * | 2, then each 4 + n, 4 + n | or in a wide record: count, names and values; length -1 is a null value |
  * | the rest  | value, empty for a tombstone                                                           |
  */
-const FORMS: readonly RecordForm[] = ['json', 'text', 'bytes', 'tombstone']
-const FORM_MASK = 0b11
-const TOMBSTONE = 3
-const HAS_TIMESTAMP = 1 << 2
-const HAS_KEY = 1 << 3
-const HAS_CONTENT_TYPE = 1 << 4
-const HAS_HEADERS = 1 << 5
-const WIDE = 1 << 6
-const FORM_UNKNOWN = 1 << 7
+export const FORMS: readonly RecordForm[] = ['json', 'text', 'bytes', 'tombstone']
+export const FORM_MASK = 0b11
+export const TOMBSTONE = 3
+export const HAS_TIMESTAMP = 1 << 2
+export const HAS_KEY = 1 << 3
+export const HAS_CONTENT_TYPE = 1 << 4
+export const HAS_HEADERS = 1 << 5
+export const WIDE = 1 << 6
+export const FORM_UNKNOWN = 1 << 7
 export const NULL_LENGTH = 0xffff_ffff
 
 function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {

@@ -24,7 +24,7 @@ import {
 } from './record-codec.ts'
 
 /** Segments are small, because reading one record loads its whole segment. A segment ends with the record that reaches the size. */
-const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
+export const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
 /** The largest encoded record. Key, headers and value together never exceed `VALUE_BYTES_MAX`; the rest is for the headers' lengths. */
 const STORED_RECORD_BYTES_MAX = VALUE_BYTES_MAX + 1024 * 1024
 /** The last time that RFC 3339 can express. */
