@@ -7,6 +7,7 @@ import { verifyBackups } from '../../src/cli/backup/verify.ts'
 import { ClusterClient } from '../../src/cli/client/cluster-client.ts'
 import { isProblemWith } from '../../src/cli/client/errors.ts'
 import { CommandError, EXIT } from '../../src/cli/process/errors.ts'
+import { PARQUET } from '../../src/services/log/blocks/parquet.ts'
 import { Violation } from '../sim/harness/judge.ts'
 import { MemoryObjectStore } from '../support/memory/object-store.ts'
 import { sleep, type Run } from './stage.ts'
@@ -26,6 +27,7 @@ export class Backups {
     this.#job = {
       cluster: cluster.with({ retry: { forMs: 120_000, note() {} }, isRepeatable: true, tryMs: 5_000 }),
       store: new MemoryObjectStore(),
+      codec: PARQUET,
       reporter: { begin() {}, advance() {}, warn() {} },
     }
   }

@@ -5,23 +5,22 @@ import { hasCode } from '../../base/errors.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'
-import {
-  COPY_OFFSET_MAX,
-  segmentsOf,
-  type Segment,
-  type TransactionSpan,
-} from '../../services/log/port/copy.ts'
-import { checkedRecords } from '../../services/log/records/segments.ts'
+import { DamagedBlockError, readRowGroup, type BlockCodec } from '../../services/log/blocks/block.ts'
+import { COPY_OFFSET_MAX, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
+import { checkedRecords, encodeSegment } from '../../services/log/records/segments.ts'
 import {
   checkShape,
   DamagedBackupError,
+  PLAIN_BYTES_MAX,
   readBlock,
+  readBlockFile,
   type Block,
   type ListName,
   type RecordBlock,
   type SavedPartition,
   type SavedTopic,
 } from './format.ts'
+import type { BackupJob } from './job.ts'
 
 export interface ListItems {
   readonly groups: Schemas['GroupCopy'] & { readonly name: string }
@@ -72,22 +71,39 @@ async function readItems<Item>(store: ObjectStore, kind: ListName | 'spans', blo
 }
 
 /** Reads the segments in one backup file, and validates them as a broker would. Errors: DamagedBackupError. */
-export async function readRecordBlock(store: ObjectStore, block: RecordBlock): Promise<Segment[]> {
-  const bytes = await readBlock(store, block)
+export async function readRecordBlock(
+  { store, codec }: Pick<BackupJob, 'store' | 'codec'>,
+  block: RecordBlock,
+): Promise<Segment[]> {
+  const bytes = await readBlockFile(store, block)
   let segments: Segment[]
   try {
-    segments = segmentsOf(bytes)
+    segments = await decodeRecordBlock(codec, bytes, block)
     for (const segment of segments) checkedRecords(segment)
   } catch (error) {
+    if (error instanceof DamagedBlockError) throw new DamagedBackupError(block.file, error.message)
     if (!hasCode(error, 'invalid-copy')) throw error
-    throw new DamagedBackupError(
-      block.file,
-      `is not a series of segments (${error.message.replace(/\.$/, '')})`,
-    )
+    throw new DamagedBackupError(block.file, `has invalid records (${error.message.replace(/\.$/, '')})`)
   }
   const count = segments.reduce((sum, { recordCount }) => sum + recordCount, 0)
   if (segments[0]?.from !== block.from || segments.at(-1)!.next !== block.next || count !== block.count)
     throw new DamagedBackupError(block.file, 'does not have the records that its manifest gives')
+  return segments
+}
+
+async function decodeRecordBlock(codec: BlockCodec, file: Buffer, block: RecordBlock): Promise<Segment[]> {
+  const groups = await codec.decodeFooter(file.subarray(-block.footerBytes))
+  if (groups.length === 0) return [encodeSegment(block.from, block.next, [])]
+  const segments: Segment[] = []
+  let size = 0
+  for (const group of groups) {
+    const bytes = file.subarray(group.position, group.position + group.bytes)
+    for (const segment of await readRowGroup(codec, bytes, group)) {
+      segments.push(segment)
+      size += segment.bytes.length
+    }
+    if (size > PLAIN_BYTES_MAX) throw new DamagedBlockError('is larger than any block of a backup')
+  }
   return segments
 }
 

@@ -5,6 +5,7 @@ import { gunzip, gzip } from 'node:zlib'
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { jsonFieldsOf } from '../../base/json.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
+import type { BlockBuilder } from '../../services/log/blocks/block.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
 /** A compressed file that never changes. Several backups may share it. */
@@ -13,16 +14,18 @@ export interface Block {
   /** The size and the hash of the file. */
   readonly bytes: number
   readonly sha256: string
-  /** The size after decompression. */
+  /** The size of its JSON, or of the segments that it was made from. */
   readonly plainBytes: number
   /** The number of records, or of list items, in the block. */
   readonly count: number
 }
 
-/** A backup file with one partition's records, from offset `from` up to but excluding `next`. */
+/** A Parquet file with one partition's records, from offset `from` up to but excluding `next`. */
 export interface RecordBlock extends Block {
   readonly from: number
   readonly next: number
+  /** The size of Parquet's footer, at the end of the file. */
+  readonly footerBytes: number
   /** The latest append time of its records, in epoch milliseconds. 0 if it has none. */
   readonly latestMs: number
   /** A JSON file that says which transaction wrote which offsets of this block. Undefined if no transaction wrote any. */
@@ -86,9 +89,9 @@ const FORMAT = 1
 const ID = String.raw`\d{4}-\d\d-\d\d-\d{6}-[\da-f]{6}`
 const MANIFEST_FILE = new RegExp(String.raw`^backups/(${ID})\.json$`)
 /** Matches the names of block files, including the temporary files that a crash leaves in a folder. */
-export const BLOCK_FILE = new RegExp(String.raw`^blocks/${ID}/\d+\.gz(?:\.new)?$`)
+export const BLOCK_FILE = new RegExp(String.raw`^blocks/${ID}/\d+\.(?:parquet|gz)(?:\.new)?$`)
 export const MARK_FILE = new RegExp(`^running/${ID}$`)
-const PLAIN_BYTES_MAX = 64 * 1024 * 1024
+export const PLAIN_BYTES_MAX = 64 * 1024 * 1024
 
 /** A file of a backup is missing, or is not what was written. */
 export class DamagedBackupError extends CommandError {
@@ -179,21 +182,42 @@ export class BlockWriter {
     this.#id = id
   }
 
+  /** Writes a list of `count` items, which `plain` has as JSON. */
   async write(plain: Uint8Array, count: number): Promise<Block> {
-    const file = `blocks/${this.#id}/${++this.#count}.gz`
     // Higher levels are several times slower, for files that are a little smaller.
     const packed = await promisify(gzip)(plain, { level: 1, chunkSize: 1024 * 1024 })
-    await this.#store.put(file, packed)
-    this.writtenBytes += packed.length
-    return { file, bytes: packed.length, sha256: sha256Of(packed), plainBytes: plain.length, count }
+    return { ...(await this.#put('gz', packed)), plainBytes: plain.length, count }
+  }
+
+  async writeRecords(builder: BlockBuilder): Promise<RecordBlock> {
+    const { file, facts } = await builder.finish()
+    const { from, next, plainBytes, footerBytes, recordCount: count, lastMs: latestMs } = facts
+    return { from, next, latestMs, ...(await this.#put('parquet', file)), footerBytes, plainBytes, count }
+  }
+
+  async #put(
+    ending: string,
+    content: Buffer<ArrayBuffer>,
+  ): Promise<Pick<Block, 'file' | 'bytes' | 'sha256'>> {
+    const file = `blocks/${this.#id}/${++this.#count}.${ending}`
+    await this.#store.put(file, content)
+    this.writtenBytes += content.length
+    return { file, bytes: content.length, sha256: sha256Of(content) }
   }
 }
 
-/** The content of a block. Errors: DamagedBackupError. */
-export async function readBlock(store: ObjectStore, { file, sha256, plainBytes }: Block): Promise<Buffer> {
-  const packed = await store.get(file)
-  if (packed === undefined) throw new DamagedBackupError(file, 'is missing')
-  if (sha256Of(packed) !== sha256) throw new DamagedBackupError(file, 'does not match its checksum')
+/** The bytes of a block's file. Errors: DamagedBackupError. */
+export async function readBlockFile(store: ObjectStore, { file, sha256 }: Block): Promise<Buffer> {
+  const bytes = await store.get(file)
+  if (bytes === undefined) throw new DamagedBackupError(file, 'is missing')
+  if (sha256Of(bytes) !== sha256) throw new DamagedBackupError(file, 'does not match its checksum')
+  return bytes
+}
+
+/** The JSON in the block of a list. Errors: DamagedBackupError. */
+export async function readBlock(store: ObjectStore, block: Block): Promise<Buffer> {
+  const { file, plainBytes } = block
+  const packed = await readBlockFile(store, block)
   const plain = await promisify(gunzip)(packed, {
     maxOutputLength: PLAIN_BYTES_MAX,
     chunkSize: 1024 * 1024,

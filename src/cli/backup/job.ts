@@ -1,4 +1,5 @@
 import type { ObjectStore } from '../../base/object-store/store.ts'
+import type { BlockCodec } from '../../services/log/blocks/block.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { ProblemError } from '../client/errors.ts'
 import type { BlockWriter } from './format.ts'
@@ -19,6 +20,7 @@ export interface BackupReporter {
 export interface BackupJob {
   readonly cluster: ClusterClient
   readonly store: ObjectStore
+  readonly codec: BlockCodec
   readonly reporter: BackupReporter
 }
 

@@ -29,7 +29,7 @@ export function readBounds(
  * records in the partition afterwards. Throws DamagedBackupError for a damaged file, before sending any of its records.
  */
 export async function restorePartition(
-  { cluster, store, reporter }: BackupJob,
+  { cluster, store, codec, reporter }: BackupJob,
   path: PartitionName,
   { start, blocks, isLeftOut }: CutPartition,
   until: string | undefined,
@@ -48,7 +48,7 @@ export async function restorePartition(
       continue
     }
     const gaps = until === undefined ? [] : (await readSpans(store, block)).filter(isLeftOut!)
-    for (const bytes of requestsOf(segmentsWithout(await readRecordBlock(store, block), gaps))) {
+    for (const bytes of requestsOf(segmentsWithout(await readRecordBlock({ store, codec }, block), gaps))) {
       const { recordCount, isCut } = await post(bytes, given({ before: until }))
       storedCount += recordCount
       reporter.advance(bytes.length, recordCount)

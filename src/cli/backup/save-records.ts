@@ -3,9 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
+import { BlockBuilder } from '../../services/log/blocks/block.ts'
 import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
 import { transactionName, type TransactionRef } from '../../services/log/port/transaction.ts'
-import { latestAppendMs, segmentsWithout } from '../../services/log/records/segments.ts'
+import { segmentsWithout } from '../../services/log/records/segments.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -232,29 +233,21 @@ export class PartitionSaver {
   }
 
   async #writeBlock(from: number, until: number): Promise<RecordBlock> {
-    const { writer, reporter } = this.#job
-    const parts: Buffer[] = []
+    const { writer, codec, reporter } = this.#job
+    const builder = new BlockBuilder(codec, from)
     const spans: TransactionSpan[] = []
-    let [next, size, count, latestMs, isPartial] = [from, 0, 0, 0, false]
-    while (next < until && size < BLOCK_BYTES) {
-      const page = await this.#readPage(next, until)
+    let isPartial = false
+    while (builder.next < until && builder.plainBytes < BLOCK_BYTES) {
+      const page = await this.#readPage(builder.next, until)
       const undecided: TransactionSpan[] = []
       for (const span of page.spans) (this.#isDecided(span[2], span[3]) ? spans : undecided).push(span)
       isPartial ||= undecided.length > 0
-      for (const segment of segmentsWithout(page.segments, undecided)) {
-        reporter.advance(segment.next - segment.from, segment.recordCount)
-        parts.push(segment.bytes)
-        size += segment.bytes.length
-        count += segment.recordCount
-        latestMs = Math.max(latestMs, latestAppendMs(segment))
-      }
-      next = page.next
+      const segments = segmentsWithout(page.segments, undecided)
+      await builder.add(segments)
+      for (const segment of segments) reporter.advance(segment.next - segment.from, segment.recordCount)
     }
     return {
-      from,
-      next,
-      latestMs,
-      ...(await writer.write(Buffer.concat(parts.splice(0)), count)),
+      ...(await writer.writeRecords(builder)),
       ...(spans.length > 0 && {
         spans: await writer.write(Buffer.from(JSON.stringify(spans)), spans.length),
       }),

@@ -15,7 +15,13 @@ const time = z.iso.datetime()
 const topicName = text.regex(TOPIC_NAME)
 
 const block = z.object({ file: text, bytes: whole, sha256: text, plainBytes: whole, count: whole })
-const recordBlock = block.extend({ from: whole, next: whole, latestMs: whole, spans: block.optional() })
+const recordBlock = block.extend({
+  from: whole,
+  next: whole,
+  latestMs: whole,
+  footerBytes: whole,
+  spans: block.optional(),
+})
 const term = z.strictObject({
   id: text.regex(TERM_ID),
   starts: z.array(whole.nullable()).max(PARTITIONS_PER_TOPIC_MAX),

@@ -18,7 +18,7 @@ import {
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import { isSameSeries } from './prune.ts'
 
-type Job = Pick<BackupJob, 'store' | 'reporter'>
+type Job = Pick<BackupJob, 'store' | 'codec' | 'reporter'>
 
 /** A partition as `--until` restores it. */
 export interface CutPartition extends SavedPartition {
@@ -132,8 +132,8 @@ async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: n
     shards[producerId % TRANSACTION_SHARDS]!.late.has(serial)
 }
 
-async function firstOffsetAt({ store }: Job, block: RecordBlock, untilMs: number): Promise<number> {
-  for (const segment of await readRecordBlock(store, block)) {
+async function firstOffsetAt(job: Job, block: RecordBlock, untilMs: number): Promise<number> {
+  for (const segment of await readRecordBlock(job, block)) {
     const first = recordsOfSegment(segment).find(({ appendedAtMs }) => appendedAtMs >= untilMs)
     if (first !== undefined) return first.offset
   }

@@ -1,5 +1,6 @@
 import { mapConcurrently } from '../../base/collections.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
+import type { BlockCodec } from '../../services/log/blocks/block.ts'
 import { readList, readRecordBlock, readSpans, topicProblem } from './checks.ts'
 import {
   blocksOf,
@@ -23,7 +24,7 @@ export interface BackupVerdict extends Pick<Manifest, 'omitted'> {
 
 /** Reads every file of these backups. A block that they share is read once. */
 export async function verifyBackups(
-  { store, reporter }: Omit<BackupJob, 'cluster'>,
+  { store, codec, reporter }: Omit<BackupJob, 'cluster'>,
   ids: readonly string[],
 ): Promise<BackupVerdict[]> {
   const verdicts: BackupVerdict[] = []
@@ -39,7 +40,7 @@ export async function verifyBackups(
     if (typeof manifest !== 'object') continue
     const blocks = manifest.topics.flatMap(blocksOf)
     const unread = manifest.topics
-      .flatMap((topic) => checksOf(store, topic))
+      .flatMap((topic) => checksOf(store, codec, topic))
       .filter(([block]) => !problems.has(keyOf(block)))
     reporter.begin(
       totalOf(
@@ -69,10 +70,10 @@ export async function verifyBackups(
 type BlockCheck = readonly [block: Block, read: () => Promise<unknown>]
 
 /** Pairs each file of a topic with a function that reads and validates it, exactly as a restore would. */
-function checksOf(store: ObjectStore, { partitions, lists }: SavedTopic): BlockCheck[] {
+function checksOf(store: ObjectStore, codec: BlockCodec, { partitions, lists }: SavedTopic): BlockCheck[] {
   const records = partitions.flatMap(({ blocks }) => blocks)
   return [
-    ...records.map((block): BlockCheck => [block, () => readRecordBlock(store, block)]),
+    ...records.map((block): BlockCheck => [block, () => readRecordBlock({ store, codec }, block)]),
     ...records.flatMap((block): BlockCheck[] =>
       block.spans === undefined ? [] : [[block.spans, () => readSpans(store, block)]],
     ),

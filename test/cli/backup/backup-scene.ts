@@ -78,7 +78,7 @@ export async function startBackupScene(t: TestContext, { sourceSize = 1, flags =
     manifest: async (id: string) => (await readManifest(new FolderStore(folder), id)) ?? assert.fail(id),
     blockFiles: () =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
-        .filter((name) => name.endsWith('.gz'))
+        .filter((name) => /\.(?:parquet|gz)$/.test(name))
         .toSorted(),
     /** A second call repairs the file. */
     flipBit(file: string): void {

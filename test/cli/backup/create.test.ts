@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BlockWriter, readBlock, writeManifest } from '../../../src/cli/backup/format.ts'
+import { readRecordBlock } from '../../../src/cli/backup/checks.ts'
+import { BlockWriter, writeManifest, type RecordBlock } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
+import { BlockBuilder } from '../../../src/services/log/blocks/block.ts'
+import { PARQUET } from '../../../src/services/log/blocks/parquet.ts'
+import { segmentsOf } from '../../../src/services/log/port/copy.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, type SeenRequest } from '../faulty-proxy.ts'
 import { commandsAt, runHere } from '../run-command.ts'
@@ -11,6 +15,10 @@ import { test } from '../../support/runner/tiers.ts'
 
 const isRecordRead = ({ path }: SeenRequest): boolean => path.includes('/copy?')
 const isBoundsRead = ({ path }: SeenRequest): boolean => path.includes('/copy/bounds')
+
+async function segmentBytesOf(store: FolderStore, block: RecordBlock): Promise<Buffer> {
+  return Buffer.concat(pluck(await readRecordBlock({ store, codec: PARQUET }, block), 'bytes'))
+}
 
 test('a backup writes only new records, and none that were trimmed @long', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
@@ -40,10 +48,10 @@ test('blocks are not reused after an erasure, or if they are gone @long', async 
   const blockOf = async ({ id }: { id: string }) => (await manifest(id)).topics[0]!.partitions[0]!.blocks[0]!
   await source.topic('users', 0)
   await source.put('users', { key: 'ada', text: 'a secret' }, { key: 'bob', text: 'harmless' })
-  assert.ok((await readBlock(store, await blockOf(await backUp()))).includes('a secret'))
+  assert.ok((await segmentBytesOf(store, await blockOf(await backUp()))).includes('a secret'))
   await source.direct('topic erase users ada --yes')
   const erased = await backUp()
-  assert.ok(!(await readBlock(store, await blockOf(erased))).includes('a secret'))
+  assert.ok(!(await segmentBytesOf(store, await blockOf(erased))).includes('a secret'))
 
   rmSync(join(folder, (await blockOf(erased)).file))
   const repaired = await backUp()
@@ -114,7 +122,7 @@ test('--keep counts per cluster and selection, and deletes only blocks that no b
   assert.deepEqual(newest.deletedBackups, [oldest.id])
   assert.equal(newest.freedBytes, oldest.writtenBytes)
   assert.deepEqual((await backUp('--keep 1')).deletedBackups, [newest.id, older.id])
-  assert.deepEqual(blockFiles(), [other, partial, older].map(({ id }) => `blocks/${id}/1.gz`).toSorted())
+  assert.deepEqual(blockFiles(), [other, partial, older].map(({ id }) => `blocks/${id}/1.parquet`).toSorted())
   assert.ok(existsSync(join(folder, 'blocks', 'notes.txt')))
   assert.equal((await runHere(['backup', 'verify', folder, '--all'])).out.match(/is intact/g)?.length, 3)
   assert.match((await runHere(['backup', 'verify', folder])).err, /backups of several clusters/)
@@ -161,19 +169,19 @@ test('verify and restore find a flipped bit, a missing block and a name outside 
   const verify = (...more: string[]) => runHere(['backup', 'verify', folder, ...more])
   await source.topic('orders', 3)
   const { id } = await backUp()
-  const block = `blocks/${id}/1.gz`
+  const block = `blocks/${id}/1.parquet`
   assert.match((await verify()).out, /is intact: 1 block/)
 
   flipBit(block)
   assert.equal((await verify()).code, 73)
-  assert.match((await verify()).out, /is damaged in orders:\n.*1\.gz does not match its checksum/)
+  assert.match((await verify()).out, /is damaged in orders:\n.*1\.parquet does not match its checksum/)
   assert.equal(JSON.parse((await verify('--json')).out).backups[0].damage[0].topic, 'orders')
   await assert.rejects(restore(), { exitCode: 73, message: /does not match its checksum/ })
   assert.equal(await fresh.exported('orders'), '')
   await fresh.direct('topic delete orders --yes')
 
   rmSync(join(folder, block))
-  assert.match((await verify()).out, /1\.gz is missing/)
+  assert.match((await verify()).out, /1\.parquet is missing/)
   await assert.rejects(restore(), { exitCode: 73, message: /is missing/ })
   assert.equal(await fresh.direct('topic list'), '')
 
@@ -184,25 +192,34 @@ test('verify and restore find a flipped bit, a missing block and a name outside 
   await assert.rejects(restore(`--backup ${next.id}`), { exitCode: 73, message: /json is damaged/ })
   rmSync(join(folder, 'backups', `${next.id}.json`))
 
-  const hostile = JSON.stringify(await manifest(id)).replace(block, `blocks/${id}/../../../1.gz`)
+  const hostile = JSON.stringify(await manifest(id)).replace(block, `blocks/${id}/../../../1.parquet`)
   await writeManifest(new FolderStore(folder), JSON.parse(hostile))
   assert.match((await verify('--all')).out, /names a file that is not a block/)
 })
 
-test('verify rejects a record that a broker would refuse, although its checksums are right', async (t) => {
+test('verify rejects a record that a broker would refuse, although its checksums are right @long', async (t) => {
   const { source, folder, backUp, manifest } = await startBackupScene(t)
   const store = new FolderStore(folder)
   await source.topic('orders', 0)
   await source.put('orders', { value: { total: 1 } })
   const saved = await manifest((await backUp()).id)
   const block = saved.topics[0]!.partitions[0]!.blocks[0]!
-  const bytes = await readBlock(store, block)
+  const bytes = await segmentBytesOf(store, block)
   bytes.write('!', bytes.indexOf('{"total"'))
-  Object.assign(block, await new BlockWriter(store, saved.id).write(bytes, 1))
+  const builder = new BlockBuilder(PARQUET, 0)
+  await builder.add(segmentsOf(bytes))
+  Object.assign(block, await new BlockWriter(store, saved.id).writeRecords(builder))
   await writeManifest(store, saved)
   const { code, out } = await runHere(['backup', 'verify', folder])
   assert.equal(code, 73)
   assert.match(out, /The record at offset 0 /)
+
+  Object.assign(block, await new BlockWriter(store, saved.id).write(bytes, 1))
+  await writeManifest(store, saved)
+  assert.match(
+    (await runHere(['backup', 'verify', folder])).out,
+    /is damaged in orders:\n.*is not a valid block/,
+  )
 })
 
 test('list shows the backups, and the contents of one @long', async (t) => {

@@ -161,7 +161,7 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
       ? await backupIds(store)
       : [(await chooseBackup(store, await readCatalog(store), options)).id]
   if (ids.length === 0) throw noBackupError(store)
-  const backups = await run.withProgress(verifyBackups({ store, reporter: run }, ids))
+  const backups = await run.withProgress(verifyBackups({ store, codec: run.codec, reporter: run }, ids))
   run.print({ backups }, backups.map(integrityText).join('\n'))
   const damaged = backups.filter(({ damage }) => damage.length > 0)
   if (damaged.length > 0)

@@ -1,6 +1,7 @@
 import type { SingleBar } from 'cli-progress'
 import { withCommas } from '../../../base/display/words.ts'
 import type { ObjectStore } from '../../../base/object-store/store.ts'
+import { CodecThread } from '../../../services/log/blocks/codec-thread.ts'
 import type { BackupJob, BackupReporter, SkippedItem } from '../../backup/job.ts'
 import { openRetryingStore } from '../../backup/retrying-store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
@@ -20,9 +21,13 @@ export interface ClusterRunOptions extends RunOptions {
   readonly cluster: ClusterClient
 }
 
+/** It needs no stop, because an idle thread does not keep the process alive. */
+const CODEC = new CodecThread()
+
 /** One backup command: its target, its progress bar, its warnings and its result. */
 export class BackupRun implements BackupReporter {
   readonly store: ObjectStore
+  readonly codec = CODEC
   readonly leftOut: SkippedItem[] = []
   readonly #output: Output
   readonly #isJson: boolean
@@ -48,6 +53,7 @@ export class BackupRun implements BackupReporter {
     return {
       cluster: cluster.with({ retry: this.#retry, isRepeatable: true }),
       store: this.store,
+      codec: this.codec,
       reporter: this,
     }
   }

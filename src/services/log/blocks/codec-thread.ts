@@ -18,7 +18,7 @@ interface Job extends CodecRequest {
 
 /** Only tests change these. A job takes less than a second, unless the machine is overloaded. */
 const THREAD = { program: new URL('./parquet-worker.js', import.meta.url), jobMs: 60_000, idleMs: 60_000 }
-/** The row group with the most headers needs half of this. A lower limit would let a producer stop the archive. */
+/** The row group with the most headers fits into this. A lower limit would let a producer stop the archive. */
 const HEAP_BYTES_MIN = 128 * 1024 * 1024
 
 /** A job has failed, but not because a block is damaged. The same job may succeed later. */

@@ -156,15 +156,6 @@ export function segmentsWithout(
   })
 }
 
-/** The latest append time of the segment's records in epoch milliseconds, or 0 if it has none. */
-export function latestAppendMs({ from, recordCount, bytes }: Segment): number {
-  if (recordCount === 0) return 0
-  const batch = committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from)
-  let latestMs = 0
-  for (let index = 0; index < recordCount; index++) latestMs = Math.max(latestMs, batch.appendedAtMsOf(index))
-  return latestMs
-}
-
 /** Batches that cover the whole range of a stored segment, because the caches allow no gap between two batches. */
 export function batchesOfSegment(stored: Uint8Array, slotRef: SlotRef): CommittedBatch[] {
   const { from, next, recordCount, bytes } = segmentsOf(asBuffer(stored))[0]!

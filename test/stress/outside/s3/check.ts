@@ -81,7 +81,9 @@ async function backUpAndRestore(scope: Scope, port: number): Promise<void> {
   await synod(0, create)
 
   // The blocks of a backup that was killed long ago fill the first page of the listing.
-  await mapConcurrently(upTo(1_001), 8, (index) => put(`blocks/2020-01-01-000000-abcdef/${index}.gz`, 'x'))
+  await mapConcurrently(upTo(1_001), 8, (index) =>
+    put(`blocks/2020-01-01-000000-abcdef/${index}.parquet`, 'x'),
+  )
   const second = JSON.parse(await synod(0, create)) as { writtenBytes: number; freedBytes: number }
   assert.deepEqual([second.writtenBytes, second.freedBytes], [0, 1_001])
   await produce(source, 'orders', 'one more')
@@ -91,8 +93,8 @@ async function backUpAndRestore(scope: Scope, port: number): Promise<void> {
   const exported = (url: string) => synod(0, ['topic', 'export', 'orders', '--url', url])
   assert.equal(await exported(fresh), await exported(source))
 
-  await put(`blocks/${id}/1.gz`, 'other bytes')
-  assert.match(await synod(73, ['backup', 'verify', TARGET]), /1\.gz does not match its checksum/)
+  await put(`blocks/${id}/1.parquet`, 'other bytes')
+  assert.match(await synod(73, ['backup', 'verify', TARGET]), /1\.parquet does not match its checksum/)
   const list = ['backup', 'list', TARGET]
   assert.match(await synod(73, list, { AWS_SECRET_ACCESS_KEY: 'wrong' }), /Check AWS_SECRET_ACCESS_KEY/)
   assert.match(await synod(73, list, { AWS_ACCESS_KEY_ID: 'wrong' }), /Check AWS_ACCESS_KEY_ID/)
