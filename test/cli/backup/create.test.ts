@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRecordBlock } from '../../../src/cli/backup/checks.ts'
 import { BlockWriter, writeManifest, type RecordBlock } from '../../../src/cli/backup/format.ts'
@@ -96,7 +96,7 @@ test('a response that breaks is read again at another broker, and a failed backu
   source.proxy.fault = (request) => (isRecordRead(request) ? NO_QUORUM : undefined)
   await assert.rejects(backUp('--retry-for 0'), { exitCode: 75 })
   assert.match((await runHere(['backup', 'list', folder])).err, /holds no backup/)
-  assert.deepEqual(readdirSync(join(folder, 'running')), [])
+  assert.deepEqual(await new FolderStore(folder).list('running'), [])
 
   source.proxy.fault = (request) => (isRecordRead(request) ? { breakAfterBytes: 30 } : undefined)
   assert.match(
@@ -153,6 +153,7 @@ test('--keep spares the blocks of a backup that is running, until its mark has e
   assert.equal((await runHere(['backup', 'verify', folder, '--all'])).code, 0)
 
   const mark = join(folder, 'running', slow.id)
+  mkdirSync(join(folder, 'running'), { recursive: true })
   writeFileSync(mark, '')
   utimesSync(mark, new Date(0), new Date(0))
   await pruneAll()
@@ -231,7 +232,7 @@ test('list shows the backups, and the contents of one @long', async (t) => {
     await list(),
     /^backup +taken +cluster +topics +records.*\n.* 1 +3 +0 .*\n.* 1 \(orders\) +3 +- /,
   )
-  assert.match(await list('--backup', ids[0]!), /\norders +2 +\d+ B +3\n/)
+  assert.match(await list('--backup', ids[0]!), /\norders +2 +[\d.]+ KiB +3\n/)
   assert.deepEqual(pluck(JSON.parse(await list('--json')).backups as { id: string }[], 'id'), ids)
 })
 
