@@ -1090,6 +1090,10 @@ components:
         - token-expired
         - forbidden
         - origin-not-allowed
+        - archive-not-ready
+        - archive-in-use
+        - archive-unavailable
+        - archive-damaged
         - producer-fenced
         - topic-not-found
         - partition-not-found

@@ -53,7 +53,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -62,9 +62,10 @@ components:
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
         - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-        - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
+        - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
+        - 502: `archive-damaged`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -182,6 +183,10 @@ components:
         - token-expired
         - forbidden
         - origin-not-allowed
+        - archive-not-ready
+        - archive-in-use
+        - archive-unavailable
+        - archive-damaged
         - producer-fenced
         - topic-not-found
         - partition-not-found
@@ -2805,6 +2810,31 @@ components:
           maximum: 9007199254740991
           description: "The size of a partition at which its oldest records are trimmed. null: no limit."
           format: int64
+        archive:
+          type: boolean
+          description: Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+        localRetentionMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter."
+          format: int64
+        localRetentionBytes:
+          type:
+            - integer
+            - "null"
+          minimum: 1048576
+          maximum: 9007199254740991
+          description: "The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes."
+          format: int64
+        archiveWithinMs:
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+          description: The longest time that a record waits to be archived.
+          format: int64
         cleanup:
           type: string
           enum:
@@ -2933,6 +2963,10 @@ components:
         - retentionMs
         - retentionFrom
         - retentionBytes
+        - archive
+        - localRetentionMs
+        - localRetentionBytes
+        - archiveWithinMs
         - cleanup
         - compactAfterMs
         - compactWithinMs
@@ -3190,6 +3224,31 @@ components:
           minimum: 1048576
           maximum: 9007199254740991
           description: "The size of a partition at which its oldest records are trimmed. null: no limit."
+          format: int64
+        archive:
+          type: boolean
+          description: Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+        localRetentionMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter."
+          format: int64
+        localRetentionBytes:
+          type:
+            - integer
+            - "null"
+          minimum: 1048576
+          maximum: 9007199254740991
+          description: "The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes."
+          format: int64
+        archiveWithinMs:
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+          description: The longest time that a record waits to be archived.
           format: int64
         cleanup:
           type: string
@@ -7959,6 +8018,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8703,6 +8764,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8902,6 +8965,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
         - key-index-required
         - key-index-behind
@@ -9225,6 +9290,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -9275,6 +9342,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -9344,6 +9413,8 @@ paths:
         - partition-stopped
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - upgrade-unfinished
         - group-not-found
         - group-config-differs

@@ -37,7 +37,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -46,9 +46,10 @@ components:
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
         - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-        - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
+        - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
+        - 502: `archive-damaged`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -166,6 +167,10 @@ components:
         - token-expired
         - forbidden
         - origin-not-allowed
+        - archive-not-ready
+        - archive-in-use
+        - archive-unavailable
+        - archive-damaged
         - producer-fenced
         - topic-not-found
         - partition-not-found
@@ -397,6 +402,31 @@ components:
           maximum: 9007199254740991
           description: "The size of a partition at which its oldest records are trimmed. null: no limit."
           format: int64
+        archive:
+          type: boolean
+          description: Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+        localRetentionMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter."
+          format: int64
+        localRetentionBytes:
+          type:
+            - integer
+            - "null"
+          minimum: 1048576
+          maximum: 9007199254740991
+          description: "The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes."
+          format: int64
+        archiveWithinMs:
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+          description: The longest time that a record waits to be archived.
+          format: int64
         cleanup:
           type: string
           enum:
@@ -525,6 +555,10 @@ components:
         - retentionMs
         - retentionFrom
         - retentionBytes
+        - archive
+        - localRetentionMs
+        - localRetentionBytes
+        - archiveWithinMs
         - cleanup
         - compactAfterMs
         - compactWithinMs
@@ -840,7 +874,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
+          description: Compaction, an erasure, a restore or the archive has copied the records below this offset, so they no longer name their transactions.
           format: int64
         history:
           type: string
@@ -848,6 +882,22 @@ components:
         hasHistory:
           type: boolean
           description: Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.
+        archived:
+          type: object
+          properties:
+            history:
+              type: string
+              description: Opaque.
+            below:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: It covers the records below this offset.
+              format: int64
+          required:
+            - history
+            - below
+          description: An older `history`, which the log can check for as long as those records are in the archive.
       required:
         - logStart
         - end
@@ -1974,6 +2024,8 @@ paths:
         - offset-trimmed
         - offset-out-of-range
         - replica-behind
+        - archive-unavailable
+        - archive-damaged
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"

@@ -1,8 +1,10 @@
+import { ARCHIVE_ERRORS } from './archive-error-codes.ts'
 import { permanent, REQUEST_ERRORS, temporary, uncertain } from './request-error-codes.ts'
 
 /** All error codes. This table is apart from SynodError, so that the console's bundle does not contain its texts. */
 export const ERRORS = {
   ...REQUEST_ERRORS,
+  ...ARCHIVE_ERRORS,
   'producer-fenced': permanent({
     title: 'A newer epoch has fenced this producer',
     cause:

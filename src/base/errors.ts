@@ -126,6 +126,7 @@ const TRANSIENT: Partial<Record<ErrorCode, { retriedBy: readonly RetryLoop[]; is
   draining: { retriedBy: ['append', 'route'] },
   'replica-behind': { retriedBy: ['read'] },
   'replica-damaged': { retriedBy: ['read'] },
+  'archive-unavailable': { retriedBy: ['read'] },
 }
 
 export function isTransient(error: unknown, loop: RetryLoop): boolean {

@@ -1,5 +1,6 @@
 import type { FeatureLevel } from './feature-level.ts'
-import { Settings, type ConfigOf, type Setting } from './settings.ts'
+import { Settings, type ConfigOf, type ConfigProblem, type Setting } from './settings.ts'
+import { amountText } from './sizes.ts'
 
 type TopicSetting = Exclude<Setting, { kind: 'name' }> & {
   /** The feature level that introduced the setting, if it is not the first. Below it, only the default is accepted. */
@@ -38,6 +39,34 @@ export const TOPIC_SETTINGS = {
     max: UNBOUNDED,
     nullMeans: 'no limit',
     doc: 'The size of a partition at which its oldest records are trimmed.',
+  },
+  archive: {
+    kind: 'flag',
+    default: false,
+    doc: 'Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.',
+  },
+  localRetentionMs: {
+    kind: 'number',
+    default: null,
+    min: 1_000,
+    max: UNBOUNDED,
+    nullMeans: 'one day, or retentionMs if that is shorter',
+    doc: 'The age at which archived records leave the brokers’ disks.',
+  },
+  localRetentionBytes: {
+    kind: 'number',
+    default: null,
+    min: MIB,
+    max: UNBOUNDED,
+    nullMeans: 'retentionBytes',
+    doc: 'The size of a partition on a broker’s disk at which its oldest archived records leave it.',
+  },
+  archiveWithinMs: {
+    kind: 'number',
+    default: HOUR_MS,
+    min: 1_000,
+    max: 24 * HOUR_MS,
+    doc: 'The longest time that a record waits to be archived.',
   },
   cleanup: {
     kind: 'word',
@@ -196,6 +225,31 @@ export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean 
 
 export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | 'keyPlacement'>): boolean {
   return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
+}
+
+/** The first setting that contradicts `archive`, if it is on. */
+export function archiveProblem(config: TopicConfig): ConfigProblem | undefined {
+  if (!config.archive) return undefined
+  const conflict = (field: keyof TopicConfig, reason: string): ConfigProblem => ({
+    field,
+    detail: `A topic cannot have both archive=true and ${field}=${config[field] as string}, because ${reason}.`,
+    hint: 'Choose one of them, or copy the records to a second topic that has the other.',
+  })
+  if (isCompacted(config))
+    return conflict('cleanup', 'each round of compaction would rewrite the whole archive')
+  if (config.keyIndex) return conflict('keyIndex', 'the index must fit on the disks')
+  if (config.onFull === 'reject') return conflict('onFull', 'an archived partition is never full')
+  for (const [local, total] of [
+    ['localRetentionMs', 'retentionMs'],
+    ['localRetentionBytes', 'retentionBytes'],
+  ] as const)
+    if ((config[local] ?? 0) > (config[total] ?? Infinity))
+      return {
+        field: local,
+        detail: `${local} is ${amountText(local, config[local]!)}, which is more than the ${total} of ${amountText(total, config[total]!)}.`,
+        hint: `${total} covers the whole history, including the part on the disks. Raise it, or lower ${local}.`,
+      }
+  return undefined
 }
 
 export function leaderDomainsOf({ leaderDomains }: Pick<TopicConfig, 'leaderDomains'>): readonly string[] {

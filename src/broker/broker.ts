@@ -6,6 +6,8 @@ import { EventEmitter } from 'node:events'
 import { IncompatibleVersionError } from '../base/feature-level.ts'
 import type { BrokerId } from '../base/ids.ts'
 import { isLoopback } from '../base/loopback.ts'
+import { openObjectStore } from '../base/object-store/open-store.ts'
+import { CodecThread } from '../services/log/blocks/codec-thread.ts'
 import { Composition } from './composition.ts'
 import {
   describeAccessMetrics,
@@ -136,6 +138,7 @@ class Broker implements RunningBroker {
   readonly #config: BrokerConfig
   readonly #secrets: BrokerSecrets
   readonly #logger: Logger
+  readonly #codec = new CodecThread()
   readonly #metrics: Metrics
   readonly #composition: Composition
   readonly #gateways: Gateways
@@ -187,6 +190,7 @@ class Broker implements RunningBroker {
     })
     this.done.catch(() => {})
     const bootId = randomUUID()
+    const { target } = config.archive
     const transport = buildTransport(config, {
       bootId,
       clusterId: () => store.identity.clusterId,
@@ -198,6 +202,7 @@ class Broker implements RunningBroker {
       store,
       transport,
       secrets: secrets.cluster,
+      archive: { store: target === undefined ? undefined : openObjectStore(target), codec: this.#codec },
       describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
       folderStamp: () => folderStamp(config.dataFolder),
       paceReads: (cost, turn) => READER_SCHEDULER.enter(cost, turn),
@@ -336,6 +341,7 @@ class Broker implements RunningBroker {
     await this.#composition.leave()
     await this.#gateways.close()
     await this.#composition.stop()
+    this.#codec.stop()
     await this.#management.close()
     this.#logger.info({}, 'The broker has stopped.')
     this.#markDone()

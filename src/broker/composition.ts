@@ -15,6 +15,7 @@ import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
 import type { TransportHandlers } from '../replication/transport/transport.ts'
 import { AuditLog } from '../services/access/audit/audit-log.ts'
 import type { Cluster } from '../services/insight/port/cluster.ts'
+import type { ArchiveOptions } from '../services/log/archive/target.ts'
 import type { ScanParts } from '../services/log/scan/scan.ts'
 import { Metadata } from '../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from './config/config.ts'
@@ -36,6 +37,7 @@ import { ServiceSet } from './services.ts'
 export interface CompositionOptions extends NodeEnvironment {
   readonly config: BrokerConfig
   readonly secrets: ClusterSecrets
+  readonly archive: Pick<ArchiveOptions, 'store' | 'codec'>
   /** Reports the state of TLS for health reports. The simulator omits it, because it has no real network. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
   /** Makes log scans share the event loop fairly with client requests. The simulator omits it. */
@@ -107,7 +109,8 @@ export class Composition {
     this.monitors = buildMonitors(node, config, { seeds: this.membership.seedAddresses, askHello, warn })
     const { disk, fullDisk, seeds } = this.monitors
     const requireWritable = () => seeds.requireWritable()
-    const given = { ...options, audit, disk, fullDisk, askHello, requireWritable, valueHeaders }
+    const mayBeCopy = () => this.#folder.isUnsettledCopy
+    const given = { ...options, mayBeCopy, audit, disk, fullDisk, askHello, requireWritable, valueHeaders }
     this.services = new ServiceSet(node, given, { audit, cluster: this.#clusterPort() }, () =>
       this.#starting(),
     )

@@ -43,6 +43,7 @@ export class OnePartition {
         { set() {} },
         { error: ({ error }) => void failures.push(error) },
       ),
+      target: undefined as never,
       nameOf: String,
       topicOf: () => undefined,
       ...replicaOptions,

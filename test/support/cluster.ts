@@ -4,6 +4,7 @@ import type { Ports } from '../../src/api/service/ports.ts'
 import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { SynodError, type ErrorCode } from '../../src/base/errors.ts'
+import type { ObjectStore } from '../../src/base/object-store/store.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, type BrokerId } from '../../src/base/ids.ts'
 import type { AppendRequest, ReadRequest } from '../../src/services/log/port/log.ts'
@@ -26,6 +27,8 @@ export interface ClusterOptions {
   /** The failure domain of each broker, in the order of their ids. */
   readonly domains?: readonly string[]
   readonly tuning?: Partial<StoreTuning>
+  /** The archive target of each broker. */
+  readonly archive?: (id: number) => ObjectStore | undefined
 }
 
 /**
@@ -97,6 +100,7 @@ export class TestCluster {
       network: this.network,
       wallMs: () => 1_700_000_000_000 + this.clock.nowMs() + (this.wallOffsetMs.get(id) ?? 0),
       tuning: this.#options.tuning,
+      archive: this.#options.archive?.(id),
     })
     this.#running.set(id, broker)
     broker.join().catch((error: unknown) => broker.failures.push(error))

@@ -25,6 +25,8 @@ import {
 import type { DiskSpace } from '../../src/replication/storage/folder.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
+import type { ObjectStore } from '../../src/base/object-store/store.ts'
+import { PARQUET } from '../../src/services/log/blocks/parquet.ts'
 import { TestTransport, type MemoryNetwork } from './memory/network.ts'
 import { MemorySockets, portOf } from './memory/sockets.ts'
 import { PausableKeyValue } from './memory/pausable-key-value.ts'
@@ -68,6 +70,7 @@ export interface TestBrokerOptions {
   /** Each broker has its own wall clock. */
   readonly wallMs: () => number
   readonly tuning: Partial<StoreTuning> | undefined
+  readonly archive?: ObjectStore | undefined
 }
 
 /** A broker without HTTP: the composition of `src/broker/broker.ts` over a disk and a network in memory. */
@@ -121,6 +124,7 @@ export class TestBroker {
       store,
       transport: this.transport,
       secrets: fixedSecrets(...config.clusterSecrets),
+      archive: { store: options.archive, codec: PARQUET },
       bootstrapCalls,
       clock,
       wallMs,
@@ -241,6 +245,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     allowedOrigins: [],
     anyOriginTopics: [],
     trustedProxies: [],
+    archive: {},
     webhooks: { allow: [] },
     produceTimeoutMs: 10_000,
     heartbeatMs: 100,

@@ -101,6 +101,10 @@ func (e EndReason) Valid() bool {
 // Defines values for ErrorCode.
 const (
 	ErrorCodeAlreadyExists          ErrorCode = "already-exists"
+	ErrorCodeArchiveDamaged         ErrorCode = "archive-damaged"
+	ErrorCodeArchiveInUse           ErrorCode = "archive-in-use"
+	ErrorCodeArchiveNotReady        ErrorCode = "archive-not-ready"
+	ErrorCodeArchiveUnavailable     ErrorCode = "archive-unavailable"
 	ErrorCodeBatchTooLarge          ErrorCode = "batch-too-large"
 	ErrorCodeClocksDisagree         ErrorCode = "clocks-disagree"
 	ErrorCodeDeliveryLost           ErrorCode = "delivery-lost"
@@ -191,6 +195,14 @@ const (
 func (e ErrorCode) Valid() bool {
 	switch e {
 	case ErrorCodeAlreadyExists:
+		return true
+	case ErrorCodeArchiveDamaged:
+		return true
+	case ErrorCodeArchiveInUse:
+		return true
+	case ErrorCodeArchiveNotReady:
+		return true
+	case ErrorCodeArchiveUnavailable:
 		return true
 	case ErrorCodeBatchTooLarge:
 		return true
@@ -4186,6 +4198,12 @@ type TopicChange struct {
 
 // TopicConfig defines model for TopicConfig.
 type TopicConfig struct {
+	// Archive Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+	Archive bool `json:"archive"`
+
+	// ArchiveWithinMs The longest time that a record waits to be archived.
+	ArchiveWithinMs int64 `json:"archiveWithinMs"`
+
 	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup TopicConfigCleanup `json:"cleanup"`
 
@@ -4218,6 +4236,12 @@ type TopicConfig struct {
 
 	// LeaderDomains The failure domains in which the leaders should be, best first, with commas in between. null: any.
 	LeaderDomains *string `json:"leaderDomains"`
+
+	// LocalRetentionBytes The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes.
+	LocalRetentionBytes *int64 `json:"localRetentionBytes"`
+
+	// LocalRetentionMs The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter.
+	LocalRetentionMs *int64 `json:"localRetentionMs"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs int64 `json:"maxLagMs"`
@@ -4279,6 +4303,12 @@ type TopicConfigRetentionFrom string
 
 // TopicConfigChange Omitted settings keep their values, or get their defaults in a new topic.
 type TopicConfigChange struct {
+	// Archive Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+	Archive *bool `json:"archive,omitempty"`
+
+	// ArchiveWithinMs The longest time that a record waits to be archived.
+	ArchiveWithinMs *int64 `json:"archiveWithinMs,omitempty"`
+
 	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup *TopicConfigChangeCleanup `json:"cleanup,omitempty"`
 
@@ -4311,6 +4341,12 @@ type TopicConfigChange struct {
 
 	// LeaderDomains The failure domains in which the leaders should be, best first, with commas in between. null: any.
 	LeaderDomains *string `json:"leaderDomains,omitempty"`
+
+	// LocalRetentionBytes The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes.
+	LocalRetentionBytes *int64 `json:"localRetentionBytes,omitempty"`
+
+	// LocalRetentionMs The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter.
+	LocalRetentionMs *int64 `json:"localRetentionMs,omitempty"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs *int64 `json:"maxLagMs,omitempty"`

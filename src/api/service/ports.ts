@@ -5,6 +5,8 @@ import type { KafkaConsumers } from '../../services/groups/port/kafka-consumers.
 import type { KafkaGroups } from '../../services/groups/port/kafka.ts'
 import type { Cluster } from '../../services/insight/port/cluster.ts'
 import type { Statistics } from '../../services/insight/port/statistics.ts'
+import type { ArchiveFiles } from '../../services/log/port/archive.ts'
+import type { ArchiveAdmin } from '../../services/metadata/port/archive.ts'
 import type { LogCopies } from '../../services/log/port/copy.ts'
 import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
@@ -24,6 +26,7 @@ export interface Ports {
   readonly log: Log
   readonly latest: LatestValues
   readonly copies: LogCopies
+  readonly archive: ArchiveFiles & ArchiveAdmin
   readonly topics: Topics
   readonly namedLeaders: NamedLeaders
   readonly cluster: Cluster

@@ -38,6 +38,8 @@ interface DerivedSettings {
     readonly groupIdleMs?: number
     /** The interval at which a broker asks the coordinators about transactions that are still open. */
     readonly transactionSweepMs?: number
+    /** The time limit of an upload to the archive. */
+    readonly archiveUploadMs?: number
   }
 }
 

@@ -18,6 +18,9 @@ const READER_BYTES = 3 * 1024
 /** The smallest size of the batch cache. A quarter of it holds the newest batches, and the largest batch must fit there. */
 const BATCH_CACHE_BYTES_MIN = 16 * MIB
 
+/** Memory for the files that are built for the archive. A file has at most a quarter of it, before its last row group. */
+const ARCHIVE_BYTES = { min: 8 * MIB, max: 128 * MIB }
+
 /** The limit of each cache, queue and buffer, in bytes unless noted. */
 export interface MemoryShares {
   /** The broker's total memory budget, from which the other limits are derived. */
@@ -44,6 +47,8 @@ export interface MemoryShares {
   readonly waitingRequestBytesMax: number
   /** Memory for webhook requests in flight. At the limit, webhooks take turns to send. */
   readonly webhookBytesMax: number
+  /** Memory for the files that are being built and uploaded. It limits their size. */
+  readonly archiveBytesMax: number
   /** The most partitions that can be followed, summed over all readers (a count, not bytes). Beyond it, reads fail with 'overloaded'. */
   readonly followedPartitionsMax: number
 }
@@ -66,6 +71,7 @@ export function memoryShares(bytes: number): MemoryShares {
     connectionBytesMax: bytes / 4,
     waitingRequestBytesMax: bytes / 32,
     webhookBytesMax: Math.min(Math.max(bytes / 32, WEBHOOK_BYTES.min), WEBHOOK_BYTES.max),
+    archiveBytesMax: Math.min(Math.max(bytes / 16, ARCHIVE_BYTES.min), ARCHIVE_BYTES.max),
     followedPartitionsMax: Math.floor(bytes / 8 / READER_BYTES),
   }
 }

@@ -240,6 +240,17 @@ export const SCHEMA = z.strictObject({
     .max(100)
     .default([])
     .describe('Proxies whose X-Forwarded-For names the client, such as 10.0.0.5 or 10.1.0.0/16.'),
+  archive: z
+    .strictObject({
+      target: z
+        .string()
+        .min(1)
+        .optional()
+        .describe(
+          'Where topics with `archive` keep old records: s3://bucket/prefix, or a folder that all brokers share.',
+        ),
+    })
+    .prefault({}),
   webhooks: z
     .strictObject({
       allow: z

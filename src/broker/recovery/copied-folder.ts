@@ -56,6 +56,11 @@ export class CopiedFolder {
     this.#node = node
   }
 
+  /** Whether the folder is a copy, and the cluster has yet to deal with that. */
+  get isUnsettledCopy(): boolean {
+    return copySinceMsOf(this.#state) !== Infinity
+  }
+
   /** Detects a copied folder by comparing `stamp` with the saved one. `nowMs` is wall-clock time. Call it before the broker can append. */
   async check(stamp: string | undefined, nowMs: number): Promise<void> {
     if (stamp === undefined) return
@@ -98,8 +103,7 @@ export class CopiedFolder {
       this.#state = 'current'
     }
     const subject = () => 'The new term for a data folder that was put back'
-    if (copySinceMsOf(this.#state) !== Infinity)
-      this.#task = tasks.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
+    if (this.isUnsettledCopy) this.#task = tasks.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
   }
 
   /** If the folder is a copy, waits up to `START_MS` while the topics get new terms. Call it once the metadata is up to date. */

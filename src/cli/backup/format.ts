@@ -42,7 +42,9 @@ export interface SavedPartition {
   /** The log's version, raised by compaction and erasure. The next backup reuses these files only if it and `history` still match. */
   readonly rewrite: number
   readonly history?: string | undefined
-  /** Records below this offset were copied by compaction, an erasure or a restore, and no longer name their transactions. */
+  /** Takes the place of `history` for the older records, once the log has freed that entry and keeps them in its archive. */
+  readonly archived?: Schemas['CopyBounds']['archived']
+  /** Records below this offset were copied by compaction, an erasure, a restore or the archive, and no longer name their transactions. */
   readonly copiedBelow: number
   /** When a backup found that the log no longer continues what the previous backup saved. Older backups hold a diverged history. */
   readonly forkedAt?: string | undefined

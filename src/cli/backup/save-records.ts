@@ -105,9 +105,17 @@ export class PartitionSaver {
     const isOwn = this.#sinceMs !== undefined
     const isReusable = isOwn
       ? bounds.hasHistory !== false
-      : bounds.hasHistory === true && bounds.rewrite === saved?.rewrite
+      : bounds.rewrite === saved?.rewrite && (bounds.hasHistory ?? (await this.#keepArchivedBlocks(saved)))
     if (!isReusable || this.#mayLackTombstones(bounds)) this.#forget(bounds)
     this.#sinceMs ??= startMs
+  }
+
+  /** Keeps those blocks of the previous backup for which the log's archive can vouch. Returns false if it cannot. */
+  async #keepArchivedBlocks(saved: SavedPartition): Promise<boolean> {
+    if (saved.archived === undefined) return false
+    const { history, below } = saved.archived
+    this.saved = { ...saved, blocks: saved.blocks.filter(({ next }) => next <= below) }
+    return (await readBounds(this.#job.cluster, this.#path, history)).hasHistory === true
   }
 
   /** Waits until the partition has the markers of all transactions in the snapshot. On timeout, fails with exit code `tryAgain`. */
@@ -135,7 +143,7 @@ export class PartitionSaver {
       (next < old!.end || next === end || plainBytes >= SHORT_BLOCK_BYTES)
     await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
     await this.#followRounds(before)
-    const { history, copiedBelow } = this.#latest
+    const { history, archived, copiedBelow } = this.#latest
     // If files of an earlier backup or attempt were reused, record the log version (`rewrite`) at which they were read. If the log was
     // compacted after that, the next backup then sees a different version, and replaces them.
     const rewrite = old !== undefined && old.blocks.length > 0 ? old.rewrite : before.rewrite
@@ -146,6 +154,7 @@ export class PartitionSaver {
       blocks: this.#blocks,
       rewrite,
       history,
+      archived,
       copiedBelow,
       forkedAt,
     }
@@ -205,7 +214,12 @@ export class PartitionSaver {
   async #followRounds(before: Bounds): Promise<void> {
     for (let [count, seen] = [0, before]; ; count++) {
       const now = await this.#lookAgain()
-      if (now.rewrite === seen.rewrite || now.copiedBelow <= before.end) return
+      if (now.copiedBelow <= before.end) return
+      if (now.rewrite === seen.rewrite) {
+        // Records that have moved to the archive no longer name their transactions either.
+        const isBlind = now.copiedBelow > seen.copiedBelow && now.markedCount !== before.markedCount
+        return void (isBlind && (this.fault ??= 'was archived'))
+      }
       if (now.markedCount === before.markedCount && now.copiedBelow <= this.#next) return
       if (now.markedCount !== before.markedCount || count === CATCH_UPS_MAX)
         return void (this.fault ??= 'was compacted or erased')

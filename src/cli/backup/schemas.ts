@@ -34,7 +34,14 @@ const topic = z.object({
   config: z.record(text, z.union([text, z.number(), z.boolean(), z.null(), z.record(text, z.unknown())])),
   replicationFactor: z.int().min(1).max(REPLICATION_FACTOR_MAX).optional(),
   partitions: z
-    .array(z.object({ start: whole, end: whole, blocks: z.array(recordBlock) }))
+    .array(
+      z.object({
+        start: whole,
+        end: whole,
+        blocks: z.array(recordBlock),
+        archived: z.object({ history: text, below: whole }).optional(),
+      }),
+    )
     .min(1)
     .max(PARTITIONS_PER_TOPIC_MAX),
   lists: z.strictObject({ groups: z.array(block), schedules: z.array(block), webhooks: z.array(block) }),

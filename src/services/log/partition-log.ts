@@ -1,4 +1,4 @@
-import { isChangeableRefusal, isLeaderless, SynodError, withSideEffects } from '../../base/errors.ts'
+import { hasCode, isChangeableRefusal, isLeaderless, SynodError, withSideEffects } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Holder } from '../../base/pools/holder.ts'
@@ -32,7 +32,7 @@ import type { CommittedBatch } from './port/record.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
 import type { DroppedRange } from './records/compaction-steps.ts'
 import { Partition } from './replica/partition.ts'
-import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
+import { archivedTimeOf, defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { scanFieldsOf } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
 import { SharedWaits } from './shared-waits.ts'
@@ -155,6 +155,7 @@ export class PartitionLog implements Log {
         atLeader: () => this.#remoteReads.read(placement.group, request),
       })
     } catch (error) {
+      if (this.#needsLeader(error, placement, freshness)) return this.#readAtLeader({ ...request, waitMs: 0 })
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
       const anywhere = {
         fromOffset,
@@ -186,8 +187,15 @@ export class PartitionLog implements Log {
     return this.#batches.batchAt(placementOf(topic, partition).group, offset, fetch)
   }
 
-  /** The time of the first record at or after a committed offset, in epoch milliseconds. It loads only that record's batch. */
+  /** The time of the first record at or after a committed offset, in epoch milliseconds. It loads at most one batch, and none from the archive. */
   async appendedAtMs(topic: Topic, partition: number, offset: number): Promise<number | undefined> {
+    if (topic.config.archive) {
+      const local = this.#registry.get(placementOf(topic, partition).group, Partition)
+      const archivedMs = await (local?.isCurrent === true
+        ? archivedTimeOf(local, offset)
+        : this.atLeader(topic, partition, this.#calls.archivedTime, offset, READ_TIMEOUT_MS))
+      if (archivedMs !== null) return archivedMs
+    }
     const { batches } = await this.readCommitted(topic, partition, offset, { recordsMax: 1, bytesMax: 1 })
     return batches[0]?.appendedAtMsOf(batches[0].indexAt(offset))
   }
@@ -233,6 +241,8 @@ export class PartitionLog implements Log {
           }),
       })
     } catch (error) {
+      if (this.#needsLeader(error, placement, freshness))
+        return this.resolve(topic, partition, position, { ...freshness, consistency: 'leader' }, holder)
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
       for await (const offset of this.#askOthers(placement, resolve, anywhere)) return offset
       throw error
@@ -315,6 +325,15 @@ export class PartitionLog implements Log {
     })
   }
 
+  /** Whether a follower has missed a file of the archive. Only the leader can tell that it has not just been replaced. */
+  #needsLeader(error: unknown, { group }: PartitionPlacement, freshness: Freshness | undefined): boolean {
+    return (
+      hasCode(error, 'archive-damaged') &&
+      isLocal(freshness) &&
+      this.#registry.replica(group)?.isLeader === false
+    )
+  }
+
   #localWith(group: GroupId, needed: number, isUncommitted: boolean | undefined): Partition | undefined {
     const local = this.#registry.get(group, Partition)
     return local !== undefined && needed <= readableEnd(local, isUncommitted) ? local : undefined
@@ -332,6 +351,7 @@ export class PartitionLog implements Log {
       isUncommitted,
       skipsAborted: request.skipsAborted,
       kafkaCodecMax: request.kafkaCodecMax,
+      skipsArchiveWait: request.skipsArchiveWait,
       ...scanFieldsOf(request),
     }
     return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)

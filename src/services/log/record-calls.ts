@@ -146,6 +146,12 @@ export function defineRecordCalls(
       run: async (revision, { group, timeoutMs }) =>
         registry.leading(group, Partition).sealing.finalEnd(revision, timeoutMs),
     }),
+    archivedTime: calls.define({
+      name: 'archived-time',
+      request: jsonCodec(z.int().nonnegative()),
+      effect: 'read-only',
+      run: (offset, { group }) => archivedTimeOf(registry.leading(group, Partition), offset),
+    }),
     producers: calls.define({
       name: 'producers',
       request: jsonCodec(z.null()),
@@ -208,6 +214,11 @@ function defineTrim(calls: CallTable, registry: Registry) {
   })
 }
 
+/** An estimate of the append time of a record that is only in the archive, from the list of its files. Null for any other record. */
+export async function archivedTimeOf(partition: Partition, offset: number): Promise<number | null> {
+  return offset < partition.localStart ? (await partition.locations(offset, 1))[0]!.appendedAtMs : null
+}
+
 /** The lowest high watermark with which a replica may serve a read. */
 export function neededEnd(fromOffset: number, freshness: Freshness | undefined): number {
   return Math.max(fromOffset, (freshness?.afterOffset ?? -1) + 1)
@@ -258,7 +269,7 @@ async function offsetOf(
     case 'last':
       return scanner.findLast(partition, position.count, holder)
     case 'time':
-      return Math.min(await partition.offsetAt(position.timeMs), partition.highWatermark)
+      return Math.min(await partition.offsetAt(position.timeMs, holder), partition.highWatermark)
   }
 }
 

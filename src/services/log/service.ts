@@ -15,6 +15,8 @@ import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
+import { archiveFiles } from './archive-calls.ts'
+import { ArchiveTarget, type ArchiveMetadata, type ArchiveOptions } from './archive/target.ts'
 import { AppendCompressor } from './append-compressor.ts'
 import { BatchSource } from './batches/batch-source.ts'
 import type { ScanParts } from './scan/scan.ts'
@@ -24,25 +26,31 @@ import { SelectedReads } from './scan/selected-reads.ts'
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
-    readonly memory: { readonly batchCacheBytes: number }
+    readonly memory: { readonly batchCacheBytes: number; readonly archiveBytesMax: number }
+    readonly overrides?: { readonly archiveUploadMs?: number }
   }
+  readonly archive: Pick<ArchiveOptions, 'store' | 'codec'>
+  readonly mayBeCopy: ArchiveOptions['mayBeCopy']
   readonly paceReads?: ScanParts['pace']
   readonly fullDisk: { readonly refusesWrites: boolean }
   readonly requireWritable: () => void
 }
 
 /** Appends and reads the records of all partitions. */
-export function logService(node: Node<Placements>, { config, paceReads, fullDisk, requireWritable }: Given) {
+export function logService(node: Node<ArchiveMetadata>, given: Given) {
+  const { config, paceReads, fullDisk, requireWritable } = given
   const { hosting, store, clock, time, traffic, reservations, tasks } = node
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
   const batches = new BatchSource({ store, bytesMax: config.memory.batchCacheBytes, ...tools })
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
   const compressor = new AppendCompressor(paceReads)
   const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
+  const target = archiveTargetOf(node.metadata, given)
   const logEvents = new EventEmitter<{ removed: [log: GroupId] }>()
   const records = recordsKind({
     onRemoval: (group) => logEvents.emit('removed', group),
     batches,
+    target,
     time,
     configureKeys: indexer.configure.bind(indexer),
     reservations,
@@ -92,17 +100,39 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
       rejectInternalTopic(topic.name)
       return ownWrites.trim(topic, partition, beforeOffset)
     }
+    const files = archiveFiles(node, log, target)
+    const archiveQueues =
+      target.name === undefined ? [] : [target.reads, scanner.archiveQueue, target.transfers, target.upkeep]
     return {
-      ports: { log: port, copies, latest: latestValues(keys, ownWrites, traffic) },
-      ready: () => void indexer.removeOrphans(),
-      provides: { log, logEvents, trim, forgetOffsets: forgetting(ownWrites, selected, batches) },
+      ports: { log: port, copies, archive: files, latest: latestValues(keys, ownWrites, traffic) },
+      ready() {
+        target.isReady = true
+        void indexer.removeOrphans()
+      },
+      provides: {
+        log,
+        logEvents,
+        archive: { target, files },
+        trim,
+        forgetOffsets: forgetting(ownWrites, selected, batches),
+      },
       stop() {
         selected.stop()
         indexer.stop()
       },
-      pools: () => [batches.loads.pool, batches.openings.pool, scanner.queue.pool],
+      pools: () => [batches.loads, batches.openings, scanner.queue, ...archiveQueues].map(({ pool }) => pool),
     } satisfies RunningService
   }
+}
+
+function archiveTargetOf(metadata: ArchiveMetadata, { config, archive, mayBeCopy }: Given): ArchiveTarget {
+  const { archiveBytesMax } = config.memory
+  return new ArchiveTarget(metadata, {
+    ...archive,
+    mayBeCopy,
+    archiveBytesMax,
+    uploadMs: config.overrides?.archiveUploadMs,
+  })
 }
 
 function lookupsIn(metadata: Placements) {

@@ -3,6 +3,10 @@ import type { Node, RunningService } from '../../replication/node.ts'
 import { GroupAdmin } from '../../replication/routing/group-admin.ts'
 import { Inspector } from '../../replication/routing/inspect.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { ArchiveTarget } from '../log/archive/target.ts'
+import type { ArchiveFiles } from '../log/port/archive.ts'
+import { ArchiveChecks } from './archive/archive-checks.ts'
+import { DeletedArchives } from './archive/deleted-archives.ts'
 import { ControllerCalls } from './controller-calls.ts'
 import { Controller } from './controller.ts'
 import { DiskChecks } from './erasure/disk-checks.ts'
@@ -17,6 +21,7 @@ import { Operations } from './operations/operations.ts'
 import type { ReconcilerHost } from './operations/reconciler-host.ts'
 import { LeaderBalancer } from './placement/leader-balancer.ts'
 import { LeadershipReports } from './placement/leadership-reports.ts'
+import type { ArchiveAdmin } from './port/archive.ts'
 import type { OperationsPort } from './port/operation.ts'
 import type { Topics } from './port/topics.ts'
 import { partitionReset } from './partition-reset.ts'
@@ -32,19 +37,26 @@ interface Given {
 interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly log: PartitionLog
+  readonly archive: { readonly target: ArchiveTarget; readonly files: ArchiveFiles }
   readonly trim: Topics['trim']
   readonly forgetOffsets: (group: GroupId) => void
 }
 
 /** Changes topics, brokers and placements through the controller, and does its work while this broker is the controller. */
 export function metadataService(node: Node<Metadata>, { config, requireWritable }: Given) {
-  return ({ metadataGroup, log, trim, forgetOffsets }: Uses) => {
+  return ({ metadataGroup, log, archive, trim, forgetOffsets }: Uses) => {
     metadataGroup.events.on('change', (event) => {
       if (event.kind === 'term-opened') for (const group of event.groups) forgetOffsets(group)
     })
     const ownController = new Controller({ ...node, group: metadataGroup })
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
-    const directory = new TopicDirectory(metadataGroup, controller, requireWritable)
+    const checks = new ArchiveChecks(node, archive.target, archive.files, controller)
+    const directory = new TopicDirectory(
+      metadataGroup,
+      controller,
+      requireWritable,
+      checks.checkChange.bind(checks),
+    )
     const [admin, inspector] = [new GroupAdmin(node), new Inspector(node)]
     const space = { inspector, reservations: node.reservations }
     const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers), space)
@@ -59,7 +71,11 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     }
     const disks = new DiskChecks(node)
     const eraser = new Eraser({ ...parts, log, disks })
-    const [reconciler, balancer] = [new OperationReconciler({ ...parts, eraser }), new LeaderBalancer(parts)]
+    const archives = new DeletedArchives(node, metadataGroup, archive.target)
+    const [reconciler, balancer] = [
+      new OperationReconciler({ ...parts, eraser, archives }),
+      new LeaderBalancer(parts),
+    ]
     const erase: OperationsPort['erase'] = (...asked) =>
       requestErasure({ metadata: node.metadata, controller, operations, log }, ...asked)
     reconciler.start()
@@ -72,6 +88,10 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
           resetPartition: partitionReset(node, controller),
         }),
         namedLeaders: namedLeaders(node, controller),
+        archive: {
+          describe: () => checks.describe(),
+          setDeletionsPaused: checks.setDeletionsPaused.bind(checks),
+        } satisfies ArchiveAdmin,
         operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },
@@ -80,6 +100,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
       },
       stop() {
         eraser.stop()
+        archives.stop()
         reconciler.stop()
         balancer.stop()
       },

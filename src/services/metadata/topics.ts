@@ -17,6 +17,9 @@ import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import { historyId } from './machine/commands/term-commands.ts'
 
+/** The checks of a change that need I/O, and so cannot run when its command is applied. */
+type ChangeCheck = (before: Topic | undefined, change: Partial<TopicConfig>) => Promise<void>
+
 /**
  * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
  * broker has applied it, so the client's next request sees it.
@@ -25,10 +28,17 @@ export class TopicDirectory {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #requireWritable: () => void
+  readonly #checkChange: ChangeCheck
   readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
   #changeCount = 0
 
-  constructor(group: MetadataGroup, calls: ControllerCalls, requireWritable: () => void) {
+  constructor(
+    group: MetadataGroup,
+    calls: ControllerCalls,
+    requireWritable: () => void,
+    checkChange: ChangeCheck,
+  ) {
+    this.#checkChange = checkChange
     this.#group = group
     this.#calls = calls
     this.#requireWritable = requireWritable
@@ -97,6 +107,7 @@ export class TopicDirectory {
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     this.#requireWritable()
     rejectInternalTopic(name)
+    if (this.known(name) === undefined) await this.#checkChange(undefined, spec.config)
     return this.#create(name, spec, by)
   }
 
@@ -137,6 +148,7 @@ export class TopicDirectory {
     by?: Author,
   ): Promise<Topic> {
     rejectInternalTopic(name)
+    await this.#checkAlteration(name, change)
     const { topicId } = await this.#calls.change(this.#alteration(name, change, ifRevision, by))
     return this.#mustFind(name, topicId)
   }
@@ -166,11 +178,13 @@ export class TopicDirectory {
   async checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void> {
     rejectInternalTopic(name)
     await this.#calls.commit({ kind: 'dryRun', request: this.#creation(name, spec, by) })
+    await this.#checkChange(undefined, spec.config)
   }
 
   async checkAlter(name: string, change: TopicChange, by: Author): Promise<void> {
     rejectInternalTopic(name)
     await this.#calls.commit({ kind: 'dryRun', request: this.#alteration(name, change, undefined, by) })
+    await this.#checkAlteration(name, change)
   }
 
   catchUp(): Promise<void> {
@@ -180,6 +194,11 @@ export class TopicDirectory {
   async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
     rejectInternalTopic(name)
     await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null, by })
+  }
+
+  async #checkAlteration(name: string, { config }: TopicChange): Promise<void> {
+    const before = config.archive === undefined ? undefined : await this.find(name, { linearizable: true })
+    if (before !== undefined) await this.#checkChange(before, config)
   }
 
   async #create(

@@ -48,6 +48,9 @@ export const RECORDS: Subject<RecordMachine, AppliedBatch> = {
     machine.stableOffset,
     machine.lastAppendedAtMs,
     machine.rounds.survivors,
+    machine.archive.list,
+    machine.archive.planned,
+    machine.archive.bytes,
   ],
   checkBounds(machine) {
     const { stableOffset, nextOffset } = machine
@@ -55,6 +58,11 @@ export const RECORDS: Subject<RecordMachine, AppliedBatch> = {
     assert.ok(stableOffset <= nextOffset)
     // The order of the bounds depends only on the machine, so no replica is needed.
     new LogBounds(machine, undefined as never).assertOrder()
+    // The blocks have neither holes nor overlaps, and none is wholly trimmed.
+    for (const [index, { from, next }] of machine.archive.list.entries()) {
+      assert.ok(from < next && next > machine.logStart)
+      assert.ok(index === 0 ? from <= machine.logStart : from === machine.archive.list[index - 1]!.next)
+    }
     assert.ok(machine.keyCount <= WINDOW.dedupWindowCount)
     const timestampBlocks = machine.timestampIndex.upTo(nextOffset, machine.lastAppendedAtMs)
     assert.ok(timestampBlocks.length <= TIMESTAMP_BLOCKS_MAX + 1)
@@ -102,7 +110,7 @@ class RecordEntries {
 
   #steps(): CommandMakers<CompactionStep> {
     const [draw, machine] = [this.#draw, this.#machine]
-    const { rounds } = machine
+    const { rounds, archive } = machine
     const round = () => draw.near(rounds.state.unfinished.slot)
     const count = () => draw.near(rounds.copies.length, 2 ** 32 - 1)
     return {
@@ -126,6 +134,29 @@ class RecordEntries {
       seal: () => ({ revision: draw.chance(0.2) ? draw.near(draw.integer(30)) : 0 }),
       unseal: () => ({ revision: draw.near(machine.sealedAt ?? 1) }),
       forget: () => ({ beforeMs: this.#time() }),
+      plan: () => {
+        const replaced = draw.maybe(draw.among(archive.list))
+        const from = Math.max(machine.logStart, replaced?.from ?? archive.archivedBelow(0))
+        const next =
+          draw.maybe(replaced?.next) ?? Math.min(machine.stableOffset, archive.archivedBelow(from) + 3)
+        const [recordCount, lastMs, bytes] = [
+          draw.near(draw.integer(2)),
+          this.#time(),
+          draw.near(9, 2 ** 32 - 1),
+        ]
+        const sizes = {
+          recordCount,
+          plainBytes: bytes,
+          bytes,
+          footerBytes: bytes,
+          footerHash: 'a'.repeat(64),
+        }
+        const range = { from: draw.near(from), next: draw.near(next), firstMs: lastMs, lastMs }
+        return { basis: draw.near(machine.appliedSlot), removes: draw.chance(0.3), ...range, ...sizes }
+      },
+      endPlan: () => ({ slot: draw.near(archive.planned?.slot ?? 0), isStored: draw.chance(0.8) }),
+      release: () => ({ beforeOffset: draw.near(draw.among(archive.list)?.next ?? 0) }),
+      deleted: () => ({ slots: draw.list(3, () => draw.near(draw.among(archive.files())?.slot ?? 0)) }),
       restore: () => {
         const from = machine.nextOffset
         const first = Math.max(from, draw.near(from + draw.integer(3), COPY_OFFSET_MAX))

@@ -31,6 +31,8 @@ export const UNREACHABLE = ['no-leader', 'no-quorum', 'partition-stopped', 'outc
 export const TOPIC_MISSING = ['topic-not-found', 'topic-deleted'] as const
 export const PARTITION_MISSING = [...TOPIC_MISSING, 'partition-not-found'] as const
 
+export const ARCHIVE_CODES = ['archive-unavailable', 'archive-damaged'] as const
+
 export const READ_CODES = [
   'invalid-offset',
   'invalid-cursor',
@@ -43,6 +45,7 @@ export const READ_CODES = [
   'partition-stopped',
   'replica-behind',
   'replica-damaged',
+  ...ARCHIVE_CODES,
   'upgrade-unfinished',
 ] as const
 

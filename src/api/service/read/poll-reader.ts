@@ -222,6 +222,8 @@ export class PollReader {
       signal: undefined,
       isUncommitted: poll.isUncommitted,
       kafkaCodecMax: poll.kafkaCodecMax,
+      // The poll returns the other partitions meanwhile. This one gets a watch, which waits for the archive and keeps its error.
+      skipsArchiveWait: topic.config.archive && mayWait(poll),
       // `isFollowing` skips the check that a read includes all records that this broker has acknowledged. The leader has them anyway, and
       // while an open transaction holds records back, the check would have to confirm its leadership on every poll.
       isFollowing:

@@ -17,7 +17,7 @@ import { Tail, TailCache } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
 export type ReadLimits = SizeLimits &
-  Pick<ReadBounds, 'holder'> & {
+  Pick<ReadBounds, 'holder' | 'skipsArchiveWait'> & {
     readonly signal?: AbortSignal | undefined
   }
 
@@ -90,6 +90,10 @@ export class BatchSource {
   get bytes(): number {
     const { tails, unread, pages } = this.#shared
     return tails.bytes + unread.bytes + pages.bytes
+  }
+
+  get pages(): PageCache {
+    return this.#shared.pages
   }
 
   open(owner: BatchOwner): ReplicaBatches {

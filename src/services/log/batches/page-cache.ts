@@ -68,9 +68,18 @@ export class PageCache {
     return taken
   }
 
+  /** All batches of the page that holds `offset`. That does not count as a use of it. */
+  batchesAround(owner: PageOwner, offset: number): readonly CommittedBatch[] | undefined {
+    return this.#pageAt(owner, offset)?.batches
+  }
+
   /** Whether a read at `offset` continues an earlier one, and the cache has capacity to load `bytes` for its next reads. */
   mayReadAhead(owner: PageOwner, offset: number, bytes: number): boolean {
-    if (this.#byOwner.get(owner)?.some(({ end }) => end === offset) !== true) return false
+    return this.#byOwner.get(owner)?.some(({ end }) => end === offset) === true && this.hasRoomAhead(bytes)
+  }
+
+  /** Whether this many more bytes may be read ahead. It first evicts the pages whose readers have not returned. */
+  hasRoomAhead(bytes: number): boolean {
     const idleMs = this.#nowMs() - IDLE_MS_MAX
     let aheadBytes = bytes
     for (const [page, usedAtMs] of this.#ahead) {

@@ -3,22 +3,11 @@ import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { ByteRange } from '../../../base/object-store/store.ts'
+import type { BlockExtent, BlockFacts } from '../port/archive.ts'
 import { segmentsOf, type Segment } from '../port/copy.ts'
 
 /** A row group ends with the segment that reaches this size. A reader loads and decodes a whole row group. */
 export const ROW_GROUP_BYTES = 1024 * 1024
-
-/** What a range of offsets holds. Times are epoch milliseconds, and 0 if it has no records. */
-export interface BlockExtent {
-  readonly from: number
-  readonly next: number
-  readonly recordCount: number
-  /** The size of its segments. */
-  readonly plainBytes: number
-  /** The append time of the first record, and the latest append time. */
-  readonly firstMs: number
-  readonly lastMs: number
-}
 
 /** The row groups of a block cover its range without holes, unless it has no records and so no row group. */
 export interface RowGroup extends BlockExtent, ByteRange {
@@ -26,15 +15,6 @@ export interface RowGroup extends BlockExtent, ByteRange {
   readonly checksum: number
   /** Where Parquet has put its columns. Only the codec reads this. */
   readonly layout: unknown
-}
-
-/** What a reader must know of a block from a source that it trusts: the log, or a backup's manifest. */
-export interface BlockFacts extends BlockExtent {
-  /** The size of the file, and of the footer at its end. */
-  readonly bytes: number
-  readonly footerBytes: number
-  /** The footer's SHA-256, in hexadecimal digits. The footer has the checksums of the row groups, so this covers all records. */
-  readonly footerHash: string
 }
 
 /** Converts between segments and the parts of a Parquet file. No call depends on an earlier one, so many blocks can share a thread. */

@@ -20,7 +20,7 @@ const TRIMMED_SURVIVORS_MS = 60_000
 /** The limit of remembered erasures, pending or finished. Finished ones are evicted first, and run again if requested again. */
 const ERASURES_MAX = 64
 /** Callers poll an erasure every second. An erasure that is not polled for this long counts as cancelled. */
-const UNASKED_MS = 30_000
+export const UNASKED_MS = 30_000
 
 interface Parts extends Omit<RoundParts, 'advanced'> {
   /** The broker-wide queue of compaction rounds. Running one at a time bounds their memory and bandwidth. */
@@ -28,6 +28,13 @@ interface Parts extends Omit<RoundParts, 'advanced'> {
   readonly addTask: AddTask
   /** The bytes that may still be appended before the partition rejects records as full. */
   readonly freeBytes: () => number
+}
+
+/** The error for a poll of an erasure whose background work keeps failing. */
+export function blockedErasure(cause: unknown): SynodError {
+  return cause instanceof SynodError
+    ? new SynodError('overloaded', cause.message, { hint: cause.hint ?? 'Its leader keeps trying.' })
+    : new SynodError('overloaded', 'The log of its leader says why.', { hint: 'Its leader keeps trying.' })
 }
 
 /** Decides when the leader of one partition runs a round (DESIGN.md). */
@@ -65,9 +72,7 @@ export class Compactor {
       throw new SynodError('overloaded', heldBackText(held), { hint: HELD_BACK_HINT })
     const { error } = this.#task
     if (isNew || error === undefined) return undefined
-    throw error instanceof SynodError
-      ? new SynodError('overloaded', error.message, { hint: error.hint ?? 'Its leader keeps trying.' })
-      : new SynodError('overloaded', 'The log of its leader says why.', { hint: 'Its leader keeps trying.' })
+    throw blockedErasure(error)
   }
 
   turnEnded(isLeader: boolean): void {
@@ -110,7 +115,7 @@ export class Compactor {
 
   /** Whether a requested erasure can start. It must remove trimmed records too, so it waits until this replica has deleted those. */
   get #mayErase(): boolean {
-    return this.#waiting.size > 0 && !this.#parts.bounds.holdsTrimmed
+    return this.#waiting.size > 0 && this.#parts.bounds.unfreedCount <= 0
   }
 
   get #hasManyAborted(): boolean {
@@ -128,7 +133,7 @@ export class Compactor {
     const { tombstonesBelow, tombstonesSinceMs } = machine.rounds.state
     if (tombstonesBelow > bounds.logStart && isInFuture(tombstonesSinceMs, time)) return 0
     const expireInMs =
-      tombstonesBelow <= bounds.logStart
+      tombstonesBelow <= bounds.logStart || machine.archive.list.length > 0
         ? Infinity
         : Math.max(tombstonesSinceMs + tombstoneMs - time.nowMs(), trustedInMs(time, tombstoneMs))
     return Math.min(freeInMs, expireInMs, this.#compactInMs())
@@ -137,10 +142,10 @@ export class Compactor {
   /** The time until compaction should run to reclaim the space of compacted records that were trimmed. Infinity if there are none. */
   #freeInMs(nowMs: number): number {
     const { machine, bounds, config } = this.#parts
-    const { shownFrom, rounds } = machine
+    const [{ rounds }, shownFrom] = [machine, bounds.keptFrom]
     if (shownFrom !== this.#trimmed.shownFrom) this.#trimmed = { shownFrom, atMs: nowMs }
     const hasTrimmed =
-      bounds.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
+      bounds.localStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
     if (!hasTrimmed) return Infinity
     if (this.#waiting.size > 0 || this.#parts.freeBytes() <= 0) return 0
     // Wait at least one retention period. If records keep arriving, retention trims all survivors by then, and no round is needed.

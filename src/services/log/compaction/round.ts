@@ -123,7 +123,9 @@ export class Round {
       await this.#reserve(startedAtMs)
       return this.#rewrite(machine.rounds.state.unfinished.slot)
     }
-    // Trim away the records that this leader lacks, since they are lost. That can happen only after an unsafe recovery.
+    // Trim away the records that this leader lacks, since they are lost. That can happen only after an unsafe recovery. A trim would also
+    // drop an archive, so there the round waits for the archiver instead.
+    if (bounds.lacksRecords && machine.archive.list.length > 0) throw overtaken()
     if (bounds.lacksRecords) await hide(bounds.stored.offset, STEP_TIMEOUT_MS)
     const throughSlot = bounds.stored.slot - 1
     // Skip the rewrite if the log has none of the erased keys. The exception is a batch that was only partly trimmed: an erasure must also
@@ -132,7 +134,7 @@ export class Round {
       return void (await this.#propose({ kind: 'free', throughSlot }))
     await this.#reserve(startedAtMs)
     // Propose a TRIM entry only for its checkpoint. Without one, each replica would have to replay its log to free the old entries.
-    await hide(bounds.trimmedBelow, STEP_TIMEOUT_MS)
+    await hide(machine.shownFrom, STEP_TIMEOUT_MS)
     const dropsBelow = Math.max(
       this.#tombstonesExpiredBelow,
       ...this.#erasures.map((each) => each.beforeOffset),
@@ -163,9 +165,9 @@ export class Round {
 
   #reserve(startedAtMs: number): Promise<void> {
     const { replica, machine, bounds, reservation } = this.#parts
-    const { rounds, nextOffset, shownFrom } = machine
+    const { rounds, nextOffset } = machine
     const logBytes = replica.logBytes - bounds.stored.logBytes
-    const unusedBytes = Math.max(0, rounds.copiedBytes(shownFrom) - rounds.survivorBytes)
+    const unusedBytes = Math.max(0, rounds.copiedBytes(bounds.keptFrom) - rounds.survivorBytes)
     const copiedBytes = this.#continues ? rounds.copies.reduce((sum, each) => sum + each.byteLength, 0) : 0
     const appendedCount = nextOffset - bounds.appendedFrom
     const bytesMax = Math.max(1, logBytes - unusedBytes - copiedBytes + appendedCount * COPY_EXTRA_BYTES)
@@ -283,7 +285,7 @@ export class Round {
     return false
   }
 
-  /** The records from `from` up to `below` that are neither trimmed nor aborted. */
+  /** The records from `from` up to `below` that are neither trimmed, released nor aborted. */
   async *#pages(from: number, below: number): AsyncGenerator<ScannedPage> {
     const { records, bounds } = this.#parts
     for (let next = from; ;) {
@@ -293,7 +295,7 @@ export class Round {
         nextOffset,
         hasCompressed = false,
       } = await this.#retried(async (): Promise<Found> => {
-        start = Math.max(next, bounds.logStart)
+        start = Math.max(next, bounds.localStart)
         return start < below ? records.findShown(start, PAGE) : { batches: [], nextOffset: below }
       })
       const page = batches.flatMap((batch) => encodedRecords(batch, start, below))
@@ -375,7 +377,9 @@ export class Round {
 function tombstonesExpiredBelow({ machine, time, config }: RoundParts): number {
   const { tombstoneMs } = config()
   const { tombstonesBelow, tombstonesSinceMs } = machine.rounds.state
-  const mayExpire = isCompacted(config()) && trustedInMs(time, tombstoneMs) <= 0
+  // A block that was stored just as the archive was turned off may hold the records that a tombstone deletes.
+  const mayExpire =
+    isCompacted(config()) && trustedInMs(time, tombstoneMs) <= 0 && machine.archive.list.length === 0
   return mayExpire && time.nowMs() - tombstonesSinceMs >= tombstoneMs ? tombstonesBelow : 0
 }
 

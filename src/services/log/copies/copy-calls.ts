@@ -65,15 +65,28 @@ export function defineCopyCalls(
 
 /** Returns the log's bounds, and checks that it extends the `earlier` log. Equal chain values at a slot prove equal records up to it. */
 async function boundsOf(partition: Partition, earlier: string | undefined): Promise<MeasuredBounds> {
-  const { logStart, highWatermark: end, logEnd, rewrite, copiedBelow, markedCount } = partition
+  const {
+    logStart,
+    highWatermark: end,
+    logEnd,
+    rewrite,
+    copiedBelow,
+    markedCount,
+    archivedBlocks,
+  } = partition
   const open = [...partition.openTransactions()]
   const { appliedSlot } = partition.replica
   let readBytes = 0
   const historyAt = async (slot: number) => {
     const entry = slot > 0 ? await partition.entryAt(slot) : undefined
     readBytes += entry?.body.length ?? 0
-    return entry && `${slot}-${entry.chain >>> 0}`
+    // The row of an archived block remembers the entry that planned it, long after that is freed.
+    const found = entry ?? archivedBlocks.plannedAt(slot)
+    return found && historyOf(found)
   }
+  // The last block may soon be replaced by a longer one.
+  const settled = archivedBlocks.list.at(-2)
+  const archived = settled && { history: historyOf(settled), below: settled.next }
   const history = await historyAt(appliedSlot)
   const compare = async (slot: number) => {
     if (slot > appliedSlot) return false
@@ -81,7 +94,23 @@ async function boundsOf(partition: Partition, earlier: string | undefined): Prom
     return found === undefined ? undefined : found === earlier
   }
   const hasHistory = earlier === undefined ? undefined : await compare(Number.parseInt(earlier))
-  return { logStart, end, logEnd, rewrite, copiedBelow, markedCount, open, history, hasHistory, readBytes }
+  return {
+    logStart,
+    end,
+    logEnd,
+    rewrite,
+    copiedBelow,
+    markedCount,
+    open,
+    history,
+    hasHistory,
+    archived,
+    readBytes,
+  }
+}
+
+function historyOf({ slot, chain }: { readonly slot: number; readonly chain: number }): string {
+  return `${slot}-${chain >>> 0}`
 }
 
 /**

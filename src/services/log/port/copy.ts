@@ -44,12 +44,14 @@ export interface CopyBounds {
   readonly open: readonly TransactionRef[]
   /** How many transactions have ended here. */
   readonly markedCount: number
-  /** The records below this offset were rewritten by compaction or restored from a backup, and no longer carry transaction ids. */
+  /** The records below this offset were rewritten by compaction, restored or are only in the archive, and no longer carry transaction ids. */
   readonly copiedBelow: number
   /** A fingerprint of the log so far: the slot and the chain value of its last entry. Undefined if the log has no entry. */
   readonly history?: string | undefined
   /** Whether this log extends the one whose `history` the caller passed. Undefined if it passed none, or if that entry is gone. */
   readonly hasHistory?: boolean | undefined
+  /** An older fingerprint, which covers the records below the offset `below`. The log can check it for as long as these are archived. */
+  readonly archived?: { readonly history: string; readonly below: number } | undefined
 }
 
 export const COPY_HISTORY = /^[1-9]\d{0,14}-\d{1,10}$/

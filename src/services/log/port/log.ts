@@ -20,7 +20,7 @@ export interface Log {
   /**
    * Returns committed batches, starting with the one that has the first record at or after `fromOffset`.
    * Errors: 'offset-trimmed' {logStart}, 'offset-out-of-range' {highWatermark}, 'topic-deleted', 'replica-behind',
-   * 'replica-damaged', 'no-leader'.
+   * 'replica-damaged', 'archive-unavailable', 'archive-damaged', 'no-leader'.
    */
   read(request: ReadRequest): Promise<ReadResult>
   /** Converts a start position to an offset. Errors: 'no-leader', 'no-quorum', 'offset-out-of-range', 'replica-behind', 'overloaded'. */
@@ -121,6 +121,8 @@ export interface ReadBounds {
    * unless the read begins inside of it. Not for scans.
    */
   readonly kafkaCodecMax?: number | undefined
+  /** If the records must come from the archive, this only starts to load them, and returns none. A later read finds them in the cache. */
+  readonly skipsArchiveWait?: boolean | undefined
   readonly signal: AbortSignal | undefined
   /** The caller whose quota is used for disk reads and forwarding. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined

@@ -1,15 +1,20 @@
 import {
+  bool,
+  fixedText,
   fromBytes,
   listOf,
   remainingBytes,
   struct,
   toBytes,
   u8,
+  u16,
   u32,
   u64,
+  type FieldLayouts,
   type Layout,
 } from '../../../base/codec/layout.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
+import type { BlockFacts } from '../port/archive.ts'
 
 /** How far rounds have removed superseded records. The leader computes it, and the entry that ends a round stores it. */
 export interface CompactionProgress {
@@ -44,6 +49,18 @@ export const PROGRESS_FIELDS = {
   dropped: listOf(u8, struct<DroppedRange>({ from: u64, below: u64 })),
 }
 
+export const BLOCK_FIELDS: FieldLayouts<BlockFacts> = {
+  from: u64,
+  next: u64,
+  recordCount: u64,
+  plainBytes: u64,
+  firstMs: u64,
+  lastMs: u64,
+  bytes: u32,
+  footerBytes: u32,
+  footerHash: fixedText(32, 'hex'),
+}
+
 /** The fields of each kind of compaction entry. `round` identifies a round by the slot of its `begin` entry. */
 interface StepFields {
   /** Starts a round, which will replace all records before this entry. Any unfinished round is abandoned. */
@@ -64,11 +81,22 @@ interface StepFields {
   readonly seal: { readonly revision: number }
   /** The topic is open again at this revision. Of all `seal` and `unseal` steps, the one with the highest revision counts. */
   readonly unseal: { readonly revision: number }
+  /** Announces the upload of a block (../archive/DESIGN.md). The leader had applied the slot `basis` when it began to read its records. */
+  readonly plan: { readonly basis: number; readonly removes: boolean } & BlockFacts
+  /** Ends the plan of this slot: its file is in the archive, or its upload is given up. */
+  readonly endPlan: { readonly slot: number; readonly isStored: boolean }
+  /** Readers get the records below this offset from the archive from now on, and replicas free them. */
+  readonly release: { readonly beforeOffset: number }
+  /** The files that were planned at these slots are deleted from the archive. */
+  readonly deleted: { readonly slots: readonly number[] }
 }
 
 export type CompactionStep = {
   [Kind in keyof StepFields]: { readonly kind: Kind } & StepFields[Kind]
 }[keyof StepFields]
+
+export type ArchiveStep = Extract<CompactionStep, { kind: 'plan' | 'endPlan' | 'release' | 'deleted' }>
+export type RoundStep = Extract<CompactionStep, { kind: 'begin' | 'copy' | 'activate' | 'free' }>
 
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
@@ -83,6 +111,10 @@ export const STEP_KINDS = [
   'forget',
   'seal',
   'unseal',
+  'plan',
+  'endPlan',
+  'release',
+  'deleted',
 ] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
@@ -95,6 +127,10 @@ const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> }
   forget: struct({ beforeMs: u64 }),
   seal: struct({ revision: u64 }),
   unseal: struct({ revision: u64 }),
+  plan: struct({ basis: u64, removes: bool, ...BLOCK_FIELDS }),
+  endPlan: struct({ slot: u64, isStored: bool }),
+  release: struct({ beforeOffset: u64 }),
+  deleted: struct({ slots: listOf(u16, u64) }),
 }
 
 export function isCompactionStep(body: Uint8Array): boolean {

@@ -1,6 +1,7 @@
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { machineFailure } from '../../../replication/replica/state-machine.ts'
 import type { RecordMachine } from './record-machine.ts'
+import type { TimestampBlock } from './timestamp-index.ts'
 
 /** Gives `LogBounds` access to the replica through its partition, because the replica is created after the bounds. */
 interface ReplicaOwner {
@@ -25,30 +26,51 @@ export class LogBounds {
     return this.#partition.replica.paxos.logStart
   }
 
-  /** The first readable offset, rounded down to the start of its batch. It is a valid offset for a TRIM entry. */
-  get trimmedBelow(): number {
-    const { shownFrom, rounds } = this.#machine
-    return rounds.hasBegun ? shownFrom : Math.max(this.#partition.replica.paxos.logStart.offset, shownFrom)
-  }
-
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
-    return Math.max(this.trimmedBelow, this.#machine.hiddenBelow)
+    return this.#machine.logStart
   }
 
-  /** The first readable offset that no round has compacted. */
+  /** The first offset that is read from the disk. Earlier records are trimmed, or only in the archive. */
+  get localStart(): number {
+    const machine = this.#machine
+    return Math.max(machine.logStart, machine.archive.progress.value.localFrom)
+  }
+
+  /** `localStart`, rounded down to the start of its batch. Replicas free the entries below it. */
+  get keptFrom(): number {
+    const machine = this.#machine
+    return Math.max(machine.shownFrom, machine.archive.progress.value.localFrom)
+  }
+
+  /** The offset below which all records are archived or trimmed. */
+  get archivedBelow(): number {
+    return this.#machine.archive.archivedBelow(this.logStart)
+  }
+
+  /** The first offset on the disk that no round has compacted. */
   get uncompactedFrom(): number {
-    return Math.max(this.logStart, this.#machine.rounds.state.compactedBelow)
+    return Math.max(this.localStart, this.#machine.rounds.state.compactedBelow)
   }
 
-  /** The first offset still served from its original batch. Earlier batches were trimmed, or rewritten by compaction. */
+  /** The first offset still served from its original batch. Earlier batches were trimmed, released, or rewritten by compaction. */
   get appendedFrom(): number {
-    return Math.max(this.logStart, this.#machine.rounds.state.active.below)
+    const { logStart, archive, rounds } = this.#machine
+    return Math.max(logStart, archive.progress.value.localFrom, rounds.state.active.below)
   }
 
-  /** Whether this replica has yet to free records that were trimmed. */
-  get holdsTrimmed(): boolean {
-    return this.#partition.replica.paxos.logStart.offset < this.#machine.shownFrom
+  /** The bounds of the timestamps of the records that are not trimmed. */
+  get timestampBlocks(): TimestampBlock[] {
+    const { timestampIndex, nextOffset, lastAppendedAtMs, logStart } = this.#machine
+    return timestampIndex.upTo(nextOffset, lastAppendedAtMs).filter(({ end }) => end > logStart)
+  }
+
+  /** By how many offsets this replica's log begins before `keptFrom`. It is negative after a round, and while the replica lacks records. */
+  get unfreedCount(): number {
+    const { shownFrom, archive } = this.#machine
+    return (
+      Math.max(shownFrom, archive.progress.value.localFrom) - this.#partition.replica.paxos.logStart.offset
+    )
   }
 
   /** Whether this replica has yet to free the entries that the last round has replaced. Until then it holds the survivors twice. */
@@ -56,32 +78,35 @@ export class LogBounds {
     return this.#partition.replica.paxos.logStart.slot <= this.#machine.rounds.state.freeThrough
   }
 
-  /** Whether this replica has yet to free trimmed or compacted records. Both checks are inlined, because this runs in every turn. */
+  /** Whether this replica has yet to free trimmed, released or compacted records. The checks are inlined, because this runs in every turn. */
   get holdsRemoved(): boolean {
     const { offset, slot } = this.#partition.replica.paxos.logStart
-    return offset < this.#machine.shownFrom || slot <= this.#machine.rounds.state.freeThrough
+    const { shownFrom, archive, rounds } = this.#machine
+    return offset < shownFrom || offset < archive.progress.value.localFrom || slot <= rounds.state.freeThrough
   }
 
   /** Whether a trim has hidden only the first records of an appended batch. They stay on disk until a round, or the next trim. */
   get hasCutBatch(): boolean {
     const { hiddenBelow, rounds } = this.#machine
-    return hiddenBelow > Math.max(this.trimmedBelow, rounds.state.active.below)
+    return hiddenBelow > Math.max(this.keptFrom, rounds.state.active.below)
   }
 
-  /** Whether old records are missing: the replica was reset to a checkpoint at a compaction's start, and still awaits the copies. */
+  /**
+   * Whether old records are missing: the replica was reset to a checkpoint, and has yet to apply the later entries that say whether the
+   * records before it were trimmed, archived or copied by a round.
+   */
   get lacksRecords(): boolean {
     const { rounds } = this.#machine
-    if (!rounds.hasBegun) return false
     const { offset, slot } = this.#partition.replica.paxos.logStart
-    const first = rounds.survivors[rounds.indexAt(this.logStart)]
+    const first = rounds.survivors[rounds.indexAt(this.localStart)]
     return this.appendedFrom < offset || (first !== undefined && first.slot < slot)
   }
 
-  /** Whether all records before this checkpoint are trimmed or replaced. */
+  /** Whether all records before this checkpoint are trimmed, released or replaced. */
   mayBeginAt({ offset, slot }: Checkpoint): boolean {
-    const { shownFrom, rounds, appliedSlot } = this.#machine
+    const { rounds, appliedSlot } = this.#machine
     // Also require that the entries before the checkpoint are applied, which they may not be yet after a restart.
-    return (offset <= shownFrom || slot - 1 <= rounds.state.freeThrough) && slot - 1 <= appliedSlot
+    return (offset <= this.keptFrom || slot - 1 <= rounds.state.freeThrough) && slot - 1 <= appliedSlot
   }
 
   /** Checks the order of the bounds, as wrong ones would free needed records. Throws `MachineFailure`, which stops only this replica. */
@@ -93,6 +118,7 @@ export class LogBounds {
       throw machineFailure(new Error(`The ${subject} are out of order: ${bounds.join(', ')}.`), appliedSlot)
     }
     assertRising('offsets of trims', Math.max(shownFrom, hiddenBelow), stableOffset)
+    assertRising('offsets of the archive', this.localStart, this.archivedBelow, stableOffset)
     assertRising('offsets of the last round', compactedBelow, active.below, nextOffset)
     assertRising('slots of the last round', active.slot, freeThrough, appliedSlot)
     assertRising('offsets of the restore', restoredBelow, stableOffset)

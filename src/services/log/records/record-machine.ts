@@ -4,6 +4,7 @@ import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { decodeTrim } from '../../../consensus/paxos/trim/trim-body.ts'
 import type { BatchLocation, Row } from '../../../replication/storage/log-store.ts'
+import { ArchivedBlocks } from './archived-blocks.ts'
 import {
   batchOf,
   decideAppend,
@@ -48,6 +49,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   readonly rounds = new Rounds(this.stored)
   readonly transactions = new PartitionTransactions(this.stored)
   readonly timestampIndex = new TimestampIndex(this.stored)
+  readonly archive = new ArchivedBlocks(this.stored)
   readonly #producers = new ProducerTable(this.stored, (id) => this.hasOpenTransaction(id))
   readonly #keys: KeyTable
   #appliedSlot: Slot = NO_SLOT
@@ -98,6 +100,11 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   /** Records below this offset are hidden by a trim in the middle of a batch. They stay on disk as long as the rest of that batch. */
   get hiddenBelow(): number {
     return this.#hiddenBelow.value
+  }
+
+  /** The first readable offset. Older records may still be on disk. */
+  get logStart(): number {
+    return Math.max(this.#shownFrom.value, this.#hiddenBelow.value)
   }
 
   /** The records below this offset were restored from a backup, so those of one entry may have different append times. */
@@ -243,16 +250,39 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return { kind: 'marked', baseOffset }
   }
 
-  #applyStep({ slot, body }: Entry): AppliedBatch {
+  #applyStep({ slot, chain, body }: Entry): AppliedBatch {
     const step = decodeStep(body)
-    if (step.kind === 'restore') return this.#applySegment(step.segment, slot)
-    if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
-    else if (step.kind === 'seal') this.#sealedAt.raise(step.revision)
-    else if (step.kind === 'unseal') this.#unsealedAt.raise(step.revision)
-    else if (step.kind === 'forget')
-      for (const id of this.idleProducers(step.beforeMs)) this.#producers.delete(id)
-    else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
-    if (step.kind === 'activate') this.transactions.forgetBelow(this.rounds.state.active.below)
+    switch (step.kind) {
+      case 'restore':
+        return this.#applySegment(step.segment, slot)
+      case 'hide':
+        this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
+        this.archive.trim(this.logStart)
+        break
+      case 'seal':
+        this.#sealedAt.raise(step.revision)
+        break
+      case 'unseal':
+        this.#unsealedAt.raise(step.revision)
+        break
+      case 'forget':
+        for (const id of this.idleProducers(step.beforeMs)) this.#producers.delete(id)
+        break
+      case 'plan':
+      case 'endPlan':
+      case 'release':
+      case 'deleted': {
+        const { logStart, stableOffset } = this
+        this.archive.apply(step, { slot, chain, logStart, stableOffset })
+        if (step.kind === 'release') this.transactions.forgetBelow(this.archive.progress.value.localFrom)
+        break
+      }
+      default:
+        this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
+        if (step.kind !== 'activate') break
+        this.transactions.forgetBelow(this.rounds.state.active.below)
+        this.archive.noteRewrite(slot)
+    }
     return CONTROL
   }
 
@@ -298,6 +328,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.#shownFrom.raise(before)
     this.transactions.forgetBelow(before)
     this.timestampIndex.forgetBelow(before)
+    this.archive.trim(this.logStart)
   }
 
   override restore(rows: readonly Row[], applied: AppliedPoint): void {

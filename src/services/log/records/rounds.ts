@@ -9,6 +9,7 @@ import {
   type CompactionProgress,
   type CompactionStep,
   type RoundPlan,
+  type RoundStep,
 } from './compaction-steps.ts'
 
 /** Where a batch of survivors is. It has no location in the index, because its entry adds no offsets. */
@@ -127,10 +128,7 @@ export class Rounds {
   }
 
   /** Applies a compaction step. `at` has the slot of the step's entry, and the log's end offset at that slot. */
-  apply(
-    step: Exclude<CompactionStep, { kind: 'hide' | 'restore' | 'forget' | 'seal' | 'unseal' }>,
-    at: RoundStart,
-  ): void {
+  apply(step: RoundStep, at: RoundStart): void {
     const state = this.state
     switch (step.kind) {
       case 'begin':

@@ -21,6 +21,9 @@ export function nextAppendTime(lastMs: number, clockMs: number): number {
   return lastMs - clockMs > STEP_MS_MIN ? clockMs : Math.max(lastMs, clockMs)
 }
 
+/** Whether the record at an offset, with its stored append time, counts as appended at or after a certain time. */
+export type TimeTest = (offset: number, appendedAtMs: number) => boolean
+
 /** The offsets at which append time stepped back because a clock was wrong. They depend only on the log. */
 export class TimeSteps {
   readonly #steps: Cell<readonly Step[]>
@@ -31,6 +34,10 @@ export class TimeSteps {
 
   add(step: Step): void {
     this.#steps.set([...this.#steps.value, step].slice(-STEPS_MAX))
+  }
+
+  laterThan(timeMs: number, nowMs: number): TimeTest {
+    return (offset, appendedAtMs) => this.correctedMs(offset, appendedAtMs, nowMs) >= timeMs
   }
 
   /**

@@ -6,14 +6,19 @@ import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { outOfRange } from '../../../replication/errors.ts'
 import type { DiskReservations } from '../../../replication/routing/disk-reservations.ts'
+import { Archiver } from '../archive/archiver.ts'
+import type { ArchiveTarget } from '../archive/target.ts'
 import { Compactor } from '../compaction/compactor.ts'
 import { RoundReservation } from '../compaction/round-reservation.ts'
-import type { RoundParts } from '../compaction/round.ts'
+import type { Erased, Erasure, RoundParts } from '../compaction/round.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
 import { RecordMachine } from '../records/record-machine.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
+import { localRetentionOf } from '../retention/retention.ts'
 import { Trimming, type AddTask } from '../retention/trimming.ts'
 import type { CommittedRecords } from './committed-records.ts'
+
+const TRIM_TIMEOUT_MS = 5_000
 
 /** Shared by all partitions of a broker. */
 export interface CleanupResources {
@@ -29,15 +34,19 @@ export interface CleanupResources {
 
 interface Parts extends Pick<RoundParts, 'replica' | 'machine' | 'bounds' | 'host' | 'time'> {
   readonly records: CommittedRecords
+  readonly target: ArchiveTarget
 }
 
 /**
- * Removes records from one replica: by retention, trims, compaction and erasure. Its tasks run at the end of the replica's turns and
+ * Removes records from one replica: by retention, trims, compaction, erasure and archiving. Its tasks run at the end of the replica's turns and
  * use the replica's deadline, so an idle partition has no timer.
  */
 export class Cleanup {
   readonly trimming: Trimming
-  readonly compactor: Compactor
+  /** Undefined until the partition has an archive. */
+  archiver: Archiver | undefined
+  readonly #compactor: Compactor
+  readonly #addTask: AddTask
   readonly #lateCheckpoints: LateCheckpoints
   readonly #parts: Parts
   readonly #onRemoval: CleanupResources['onRemoval']
@@ -61,13 +70,14 @@ export class Cleanup {
       this.#tasks.push(tasks.add({ subject, run, pauseMs, onFree: () => replica.wake() }))
       return this.#tasks.at(-1)!
     }
-    const search = {
-      offsetAt: (timeMs: number) => records.offsetAt(timeMs),
-      appendStartOf: (offset: number) => records.appendStartOf(offset),
-      offsetAfter: async (bytes: number) =>
-        (await host.store.findBytes(replica.group, bytes))?.baseOffset ?? 0,
-    }
-    this.trimming = new Trimming({ ...parts, addTask, config: this.#config, clock, search })
+    this.#addTask = addTask
+    this.trimming = new Trimming({
+      ...parts,
+      addTask,
+      config: localRetentionOf(config),
+      clock,
+      search: records,
+    })
     this.#lateCheckpoints = new LateCheckpoints({
       ...parts,
       addTask,
@@ -75,7 +85,7 @@ export class Cleanup {
       newMachine: () => new RecordMachine(config),
       mayDrop: (last) => this.trimming.mayDrop(last),
     })
-    this.compactor = new Compactor({
+    this.#compactor = new Compactor({
       ...parts,
       addTask,
       reservation: new RoundReservation(resources.reservations, replica, clock),
@@ -88,7 +98,12 @@ export class Cleanup {
 
   /** The monotonic time at which a background task needs a turn of the replica. */
   get dueMs(): number {
-    return Math.min(this.trimming.dueMs, this.#lateCheckpoints.dueMs, this.compactor.dueMs)
+    return Math.min(
+      this.trimming.dueMs,
+      this.#lateCheckpoints.dueMs,
+      this.#compactor.dueMs,
+      this.archiver?.dueMs ?? Infinity,
+    )
   }
 
   /** Why a background task has failed. */
@@ -98,7 +113,19 @@ export class Cleanup {
 
   configure(config: TopicConfig): void {
     this.#config = cleanupOf(config)
-    this.trimming.configure(this.#config)
+    this.trimming.configure(localRetentionOf(config))
+    this.archiver?.configure()
+    this.mayHaveRemoved()
+  }
+
+  /** Leader only. Starts an erasure, or polls it: first on the disks, then in the archive. Returns undefined until it is done. */
+  erase(erasure: Erasure): Erased | undefined {
+    const local = this.#compactor.erase(erasure)
+    if (local === undefined || this.archiver === undefined) return local
+    const archivedCount = this.archiver.erasures.erase(erasure)
+    return archivedCount === undefined
+      ? undefined
+      : { ...local, recordCount: local.recordCount + archivedCount }
   }
 
   /** Removes the records below `beforeOffset`, even in the middle of a batch. Resolves with the new first offset of the log. */
@@ -108,12 +135,13 @@ export class Cleanup {
     if (beforeOffset > machine.stableOffset) throw outOfRange(beforeOffset, machine.stableOffset)
     if (beforeOffset <= bounds.logStart) return bounds.logStart
     const start = await records.appendStartOf(beforeOffset)
-    await this.trimming.hide(start, timeoutMs)
-    if (start < beforeOffset) {
+    // Released records have no entries left to free, so they need no TRIM entry, whose checkpoint would displace a better placed one.
+    const isReleased = beforeOffset <= bounds.keptFrom
+    if (!isReleased) await this.trimming.hide(start, timeoutMs)
+    if (isReleased || start < beforeOffset) {
       const body = encodeStep({ kind: 'hide', beforeOffset })
-      await afterChange(`The records below offset ${start} are trimmed`, () =>
-        replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs }),
-      )
+      const hide = () => replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
+      await (isReleased ? hide() : afterChange(`The records below offset ${start} are trimmed`, hide))
     }
     return bounds.logStart
   }
@@ -128,16 +156,31 @@ export class Cleanup {
     if (paxos.logStart.slot !== this.#checkedStart) this.#reportRemovals()
     this.trimming.turnEnded(isLeader)
     this.#lateCheckpoints.turnEnded()
-    this.compactor.turnEnded(isLeader)
+    this.#compactor.turnEnded(isLeader)
+    this.archiver?.turnEnded(isLeader)
   }
 
   stop(): void {
     for (const task of this.#tasks) task.stop()
   }
 
+  #newArchiver(): Archiver {
+    const { records } = this.#parts
+    const parts = {
+      ...this.#parts,
+      reader: records.archive,
+      addTask: this.#addTask,
+      config: () => this.#config,
+    }
+    const trim = (beforeOffset: number) => this.trim(beforeOffset, TRIM_TIMEOUT_MS)
+    return new Archiver(parts, { trim, offsetAfter: (bytes) => records.offsetAfter(bytes) })
+  }
+
   #reportRemovals(): void {
     const { replica, machine, bounds } = this.#parts
-    const removals = bounds.logStart + machine.rounds.state.active.slot
+    if (this.#config.archive || machine.archive.fileCount > 0) this.archiver ??= this.#newArchiver()
+    const removals =
+      bounds.logStart + machine.rounds.state.active.slot + machine.archive.progress.value.removedAt
     this.#checkedStart = bounds.stored.slot
     if (removals === this.#removals) return
     this.#removals = removals

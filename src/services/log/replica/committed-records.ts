@@ -1,11 +1,14 @@
 import { firstIndex } from '../../../base/collections.ts'
 import { slot, type GroupId } from '../../../base/ids.ts'
 import type { SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
 import type { Entry } from '../../../consensus/paxos/state.ts'
 import { offsetTrimmed } from '../../../replication/errors.ts'
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
+import { ArchiveReader, estimatedLocations } from '../archive/reader.ts'
+import type { ArchiveTarget } from '../archive/target.ts'
 import { DamagedEntryError, TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import {
   recordUnavailable,
@@ -35,29 +38,38 @@ interface Parts {
   readonly bounds: LogBounds
   readonly host: ReplicaHost
   readonly time: RecordTime
+  readonly target: ArchiveTarget
   /** Returns the replica. It is a function because the replica is constructed after `CommittedRecords`. */
   replica(): AnyReplica
 }
 
 /**
- * Finds the records of one replica by offset or by time. Below the start of the last round of compaction they are its survivors.
- * From there on they are the batches as they were appended.
+ * Finds the records of one replica by offset or by time. Released records are in the archive. Below the start of the last round of
+ * compaction, the others are its survivors. From there on they are the batches as they were appended.
  */
 export class CommittedRecords {
   readonly group: GroupId
   readonly batches: ReplicaBatches
   readonly #parts: Parts
   readonly #bounds: LogBounds
+  readonly #source: BatchSource
+  #archive: ArchiveReader | undefined
   #stopError: SynodError | undefined
 
   constructor(group: GroupId, source: BatchSource, parts: Parts) {
     this.group = group
     this.#parts = parts
     this.#bounds = parts.bounds
+    this.#source = source
     this.batches = source.open(this)
   }
 
-  /** The first offset still served from its original batch. Earlier batches were trimmed, or rewritten by compaction. */
+  /** Created on first use, because most partitions have no archive. */
+  get archive(): ArchiveReader {
+    const { group } = this
+    return (this.#archive ??= new ArchiveReader({ ...this.#parts, group, pages: this.#source.pages }))
+  }
+
   get appendedFrom(): number {
     return this.#bounds.appendedFrom
   }
@@ -153,6 +165,7 @@ export class CommittedRecords {
   /** All batches from a committed offset on, as they are stored, even those that are hidden from readers. Error: 'replica-behind'. */
   find(from: number, limits: ReadLimits): Promise<Found> {
     return this.#retried(from, async () => {
+      if (from < this.#parts.machine.archive.progress.value.localFrom) return this.#archivedFrom(from, limits)
       const { below } = this.#parts.machine.rounds.state.active
       const older = from < below ? await this.#survivorsFrom(from, limits) : { batches: [], nextOffset: from }
       const remaining = limitsAfter(older.batches, from, limits)
@@ -168,6 +181,11 @@ export class CommittedRecords {
         nextOffset: newer.at(-1)?.endOffset ?? older.nextOffset,
       }
     })
+  }
+
+  async #archivedFrom(from: number, limits: ReadLimits): Promise<Found> {
+    const block = this.#parts.machine.archive.at(from)!
+    return (await this.archive.read(block, from, limits, this.#bounds.localStart)) ?? this.find(from, limits)
   }
 
   async #survivorsFrom(from: number, limits: ReadLimits): Promise<Found> {
@@ -216,12 +234,11 @@ export class CommittedRecords {
     }
   }
 
-  /** The first offset from which all records were appended at or after the time. It lies between `trimmedBelow` and the end of the log. */
+  /** The first offset from which all records were appended at or after the time. It ignores the archive, and so is at least `keptFrom`. */
   offsetAt(timeMs: number): Promise<number> {
     const { host, time, machine } = this.#parts
     const nowMs = time.nowMs()
-    const isLater = (offset: number, atMs: number) =>
-      machine.timeSteps.correctedMs(offset, atMs, nowMs) >= timeMs
+    const isLater = machine.timeSteps.laterThan(timeMs, nowMs)
     const timeOf = (location: BatchLocation) => this.#timeOf(location, nowMs)
     return this.#retried(undefined, async () => {
       const end = machine.nextOffset
@@ -230,26 +247,39 @@ export class CommittedRecords {
       const location = (await host.store.findTime(this.group, timeMs, timeOf)) ?? newest
       const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
       const { survivors, state } = machine.rounds
-      if (offset > state.active.below) return Math.max(this.#bounds.trimmedBelow, offset)
+      if (offset > state.active.below) return Math.max(this.#bounds.keptFrom, offset)
       const isLaterAt = (at: number) => isLater(survivors[at]!.baseOffset, survivors[at]!.appendedAtMs)
       const earlier = survivors[firstIndex(survivors.length, isLaterAt) - 1]
-      if (earlier === undefined || earlier.endOffset <= this.#bounds.logStart)
-        return this.#bounds.trimmedBelow
+      if (earlier === undefined || earlier.endOffset <= this.#bounds.localStart) return this.#bounds.keptFrom
       const batch = await this.#survivorBatch(earlier, {})
       let index = batch.recordCount - 1
       while (index > 0 && isLater(batch.offsetOf(index), batch.appendedAtMsOf(index))) index--
-      return Math.max(this.#bounds.trimmedBelow, batch.offsetOf(index) + 1)
+      return Math.max(this.#bounds.keptFrom, batch.offsetOf(index) + 1)
     })
   }
 
-  /** The offset of the first record appended at or after the time. Unlike `offsetAt`, it also searches within restored batches. */
-  async recordAt(timeMs: number): Promise<number> {
-    const offset = Math.max(await this.offsetAt(timeMs), this.#bounds.logStart)
+  /** The offset of the first record appended at or after the time. Unlike `offsetAt`, it also searches restored batches and the archive. */
+  async recordAt(timeMs: number, holder?: Holder): Promise<number> {
+    const { machine, time } = this.#parts
+    const offset = Math.max(await this.offsetAt(timeMs), this.#bounds.localStart)
+    // The archive is searched second, so that no record can escape both searches by being released in between.
+    const isLater = machine.timeSteps.laterThan(timeMs, time.nowMs())
+    const block = this.#bounds.localStart > machine.logStart ? this.archive.blockAt(isLater) : undefined
+    if (block !== undefined && block.from < this.#bounds.localStart) {
+      const found = await this.archive.offsetIn(block, isLater, holder)
+      if (found === undefined) return this.recordAt(timeMs, holder)
+      if (found < this.#bounds.localStart) return Math.max(found, machine.logStart)
+    }
     if (offset < this.#bounds.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset
     const records = await this.locations(offset, RECORDS_PER_BATCH_MAX)
     const last = records.at(-1)!
     const found = records.find(({ appendedAtMs }) => appendedAtMs >= timeMs)
     return Math.max(offset, found?.baseOffset ?? last.baseOffset + last.recordCount)
+  }
+
+  /** The first offset of the batch that extends beyond this many bytes of the local log, or 0 if there is none. */
+  async offsetAfter(bytes: number): Promise<number> {
+    return (await this.#parts.host.store.findBytes(this.group, bytes))?.baseOffset ?? 0
   }
 
   /** The first offset of the appended batch that contains `offset`. For compacted records and at the log's end, `offset` itself. */
@@ -262,16 +292,18 @@ export class CommittedRecords {
 
   /**
    * The offset ranges and append times of up to `countMax` batches, starting with the one that covers a committed offset. The times never
-   * fall. Each compacted or restored record is listed separately, with a range that includes the gap after it.
+   * fall. Each compacted or restored record is listed separately, with a range that includes the gap after it. The ranges and
+   * times of released records are estimates.
    */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
-    const locations = await this.#retried(offset, async () =>
-      offset < this.#bounds.appendedFrom
-        ? this.#survivorLocations(offset, countMax)
-        : offset < this.#parts.machine.restoredBelow
-          ? this.#restoredLocations(offset, countMax)
-          : this.batches.locations(offset, countMax),
-    )
+    const { machine } = this.#parts
+    const locations = await this.#retried(offset, async () => {
+      if (offset < this.#bounds.localStart)
+        return estimatedLocations(machine.archive.at(offset)!, offset, countMax)
+      if (offset < this.#bounds.appendedFrom) return this.#survivorLocations(offset, countMax)
+      if (offset < machine.restoredBelow) return this.#restoredLocations(offset, countMax)
+      return this.batches.locations(offset, countMax)
+    })
     const nowMs = this.#parts.time.nowMs()
     return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
   }
@@ -319,7 +351,8 @@ export class CommittedRecords {
   async #retried<T>(from: number | undefined, read: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       this.check(from ?? Infinity)
-      const isLacking = this.#bounds.lacksRecords && (from ?? 0) < this.#bounds.stored.offset
+      const isOnDisk = from === undefined || from >= this.#parts.machine.archive.progress.value.localFrom
+      const isLacking = isOnDisk && (from ?? 0) < this.#bounds.stored.offset && this.#bounds.lacksRecords
       if (isLacking || attempt > 3)
         throw recordUnavailable(from === undefined ? 'The log' : `The record at offset ${from}`)
       try {

@@ -11,10 +11,14 @@ import type { HeldBack, Marker, Participant, TransactionRef } from '../port/tran
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
+import type { Archiver } from '../archive/archiver.ts'
+import type { ArchiveTarget } from '../archive/target.ts'
+import type { ArchivedBlocks } from '../records/archived-blocks.ts'
 import { LogBounds } from '../records/log-bounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 import { Cleanup, type CleanupResources } from './cleanup.ts'
@@ -25,7 +29,7 @@ import { decide, earlierAttempt, readOffered } from '../records/duplicates.ts'
 import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { OwnLag } from './own-lag.ts'
 import { isMarkerBatch, encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
-import { outcomeOf } from '../records/append-outcome.ts'
+import { outcomeOf } from './append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
 import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
@@ -41,6 +45,7 @@ import { WaitingReaders } from './waiting-readers.ts'
 /** Shared by all partitions of a broker. */
 interface RecordResources extends CleanupResources {
   readonly batches: BatchSource
+  readonly target: ArchiveTarget
   readonly time: RecordTime
   readonly topicOf: (group: GroupId) => Topic | undefined
   /** Called when a replica opens, and when the settings of its topic change. */
@@ -89,7 +94,7 @@ export class Partition implements HostedGroup, Participant {
     this.#config = config
     const machine = (this.#machine = new RecordMachine(config))
     this.#bounds = new LogBounds(machine, this)
-    const parts = { machine, bounds: this.#bounds, host, time }
+    const parts = { machine, bounds: this.#bounds, host, time, target: options.target }
     this.#records = new CommittedRecords(this.group, batches, { ...parts, replica: () => this.replica })
     this.#batches = this.#records.batches
     this.#machine.restore(options.rows, applied)
@@ -153,12 +158,14 @@ export class Partition implements HostedGroup, Participant {
 
   /** A number that grows whenever compaction or an erasure may have removed records, even ones that were already trimmed. */
   get rewrite(): number {
-    return this.#machine.rounds.state.freeThrough
+    const { rounds, archive } = this.#machine
+    return Math.max(rounds.state.freeThrough, archive.progress.value.removedAt)
   }
 
-  /** The records below this offset were rewritten by compaction or restored from a backup, and no longer carry transaction ids. */
+  /** The records below this offset were rewritten by compaction, restored from a backup or released, and no longer carry transaction ids. */
   get copiedBelow(): number {
-    return Math.max(this.#machine.rounds.state.active.below, this.#machine.restoredBelow)
+    const { rounds, restoredBelow, archive } = this.#machine
+    return Math.max(rounds.state.active.below, restoredBelow, archive.progress.value.localFrom)
   }
 
   get markedCount(): number {
@@ -171,22 +178,38 @@ export class Partition implements HostedGroup, Participant {
   }
 
   get timestampBlocks(): readonly TimestampBlock[] {
-    return this.#machine.timestampIndex.upTo(this.logEnd, this.#machine.lastAppendedAtMs)
+    return this.#bounds.timestampBlocks
   }
 
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
-    return this.#bounds.logStart
+    return this.#machine.logStart
   }
 
-  /** A slot that changes whenever a round of compaction may have removed records. 0 if there was none. */
+  /** The first offset that is read from the disk. Any readable records below it are in the archive. */
+  get localStart(): number {
+    return this.#bounds.localStart
+  }
+
+  get archivedBlocks(): ArchivedBlocks {
+    return this.#machine.archive
+  }
+
+  /** Undefined if the partition has never had an archive. It works, and knows its status, only at the leader. */
+  get archiver(): Archiver | undefined {
+    return this.#cleanup.archiver
+  }
+
+  /** A slot that changes whenever a round of compaction, or a new block in the archive, may have removed records. 0 if there was none. */
   get compactionSlot(): number {
-    return this.#machine.rounds.state.active.slot
+    const { rounds, archive } = this.#machine
+    return Math.max(rounds.state.active.slot, archive.progress.value.removedAt)
   }
 
   /** The offset ranges in which records were removed without being superseded: erased records and expired tombstones. */
   get dropped(): readonly DroppedRange[] {
-    return this.#machine.rounds.state.dropped
+    const { rounds, archive } = this.#machine
+    return [{ from: 0, below: archive.progress.value.removedBelow }, ...rounds.state.dropped]
   }
 
   /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */
@@ -344,8 +367,8 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /** The offset of the first record that was appended at or after the time. It may lie beyond the high watermark. */
-  offsetAt(timeMs: number): Promise<number> {
-    return this.#records.recordAt(timeMs)
+  offsetAt(timeMs: number, holder?: Holder): Promise<number> {
+    return this.#records.recordAt(timeMs, holder)
   }
 
   /** Whether readers are sure to get this batch, although an earlier open transaction may hide it for now. */
@@ -360,7 +383,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** Leader only. Starts an erasure, or polls it. Returns undefined until it is done. */
   erase(erasure: Erasure): Erased | undefined {
-    return this.#cleanup.compactor.erase(erasure)
+    return this.#cleanup.erase(erasure)
   }
 
   /**

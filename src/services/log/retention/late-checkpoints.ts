@@ -34,7 +34,7 @@ interface Parts {
 
 /**
  * Frees trimmed records where no TRIM entry has left a checkpoint (docs/explanation/protocol-leaders.md#trimming). It replays the log from an
- * earlier checkpoint up to the first visible record, or to the start of the last round of compaction, and starts the log there.
+ * earlier checkpoint up to the first record that it must keep, or to the start of the last round of compaction, and starts the log there.
  * Each replica does this on its own.
  */
 export class LateCheckpoints {
@@ -75,12 +75,12 @@ export class LateCheckpoints {
 
   async #step(): Promise<void> {
     const { replica, host, bounds } = this.#parts
-    const { shownFrom, rounds } = this.#parts.machine
-    const { freeThrough } = rounds.state
+    const { keptFrom } = bounds
+    const { freeThrough } = this.#parts.machine.rounds.state
     if (this.#task.isStopped || !bounds.holdsRemoved) return
     const base = replica.paxos.checkpoints.findLast((each) => bounds.mayBeginAt(each)) ?? bounds.stored
     const machine = await this.#restore(base)
-    const end = machine && (await this.#replay(machine, base, shownFrom, freeThrough))
+    const end = machine && (await this.#replay(machine, base, keptFrom, freeThrough))
     if (machine === undefined || end === undefined || !this.#parts.mayDrop(end.slot - 1)) return
     const snapshot = { slot: end.slot, machine: end, rows: machine.allRows() }
     await new Promise<void>((resolve) =>

@@ -1,13 +1,15 @@
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { CHECKPOINTS_MAX, isFurther } from '../../../consensus/paxos/trim/trim.ts'
 import type { Trim } from '../../../consensus/paxos/trim/trim-body.ts'
-import type { TopicConfig } from '../../../base/topic-settings.ts'
+import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
 
 /** Checkpoints divide the retained log into this many segments (docs/explanation/protocol-leaders.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
 /** The log between two checkpoints is at least this many times the size of the state machine, which each checkpoint stores. */
 const LOG_PER_TABLE_BYTES = 4
+
+const LOCAL_RETENTION_MS = 86_400_000
 
 export interface AgedCheckpoint extends Checkpoint {
   /** The time from which the age of the records below it counts, if that is not `lastAppendedAtMs`. */
@@ -20,13 +22,13 @@ export interface RetainedExtent {
   readonly checkpoints: readonly AgedCheckpoint[]
   /** The end of the applied log. */
   readonly end: { readonly offset: number; readonly logBytes: number }
-  /** Records below this offset are trimmed, but may still be on disk. */
+  /** Records below this offset are trimmed or released, but may still be on disk. */
   readonly shownFrom: number
   /** The approximate size of the state machine's rows. */
   readonly tableBytes: number
   /** The bytes of the records that compaction has copied. They do not count towards the size limit, or trims would take too much. */
   readonly copiedBytes?: number
-  /** Retention waits at this offset, because an open transaction has kept the later records from all readers. */
+  /** Retention waits at this offset, because an open transaction has kept the later records from all readers, or they are not archived yet. */
   readonly stableOffset?: number
 }
 
@@ -98,8 +100,20 @@ export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentM
   return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
 }
 
+/** The settings that limit a partition's disks. With an archive, those are the local limits, and they release records instead of trimming. */
+export function localRetentionOf(config: TopicConfig): TopicConfig {
+  if (!config.archive) return cleanupOf(config)
+  return {
+    ...config,
+    cleanup: 'delete',
+    retentionFrom: 'append',
+    retentionMs: config.localRetentionMs ?? Math.min(LOCAL_RETENTION_MS, config.retentionMs ?? Infinity),
+    retentionBytes: config.localRetentionBytes ?? config.retentionBytes,
+  }
+}
+
 export function isSameRetention(one: TopicConfig, other: TopicConfig): boolean {
-  return (['retentionMs', 'retentionFrom', 'retentionBytes', 'cleanup', 'onFull'] as const).every(
+  return (['retentionMs', 'retentionFrom', 'retentionBytes', 'cleanup', 'onFull', 'archive'] as const).every(
     (name) => one[name] === other[name],
   )
 }

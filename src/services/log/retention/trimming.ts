@@ -7,9 +7,9 @@ import type { Clock } from '../../../base/time/clock.ts'
 import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { LogBounds } from '../records/log-bounds.ts'
 import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.ts'
+import { encodeStep } from '../records/compaction-steps.ts'
 import { onlyDeletes } from '../records/packing.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
-import type { TimestampBlock } from '../records/timestamp-index.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import { heldBackText } from '../port/transaction.ts'
 import {
@@ -34,6 +34,7 @@ const OVERSHOOT_BYTES = 16 * 1024 * 1024
 const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
 const ABORTED_BYTES = 40
+const FILE_BYTES = 120
 
 /** Creates a background task of a partition; `work` names it ('retention'). Poll it after each turn. Each run wakes the replica. */
 export type AddTask = (
@@ -52,7 +53,8 @@ interface Search {
 
 /**
  * Enforces retention at the leader of one partition. After each turn it proposes a TRIM entry if one is due, one at a
- * time. An idle group has a deadline only while it holds records that will expire.
+ * time. An idle group has a deadline only while it holds records that will expire. With an archive, it applies the local limits
+ * (`localRetentionOf`), and releases the archived records that it would otherwise trim.
  */
 export class Trimming {
   readonly #replica: Replica<AppliedBatch>
@@ -174,27 +176,66 @@ export class Trimming {
 
   #nextStep(): Promise<void> | undefined {
     const { retentionMs, retentionBytes } = this.#config
-    const { holdsTrimmed } = this.#bounds
-    const hasBound = retentionMs !== null || retentionBytes !== null || holdsTrimmed
+    const { unfreedCount } = this.#bounds
+    const hasBound = retentionMs !== null || retentionBytes !== null || unfreedCount !== 0
     if (!hasBound || this.#replica.isMarking || this.#bounds.holdsReplaced) return undefined
+    if (unfreedCount < 0 && this.#lacksRecords) return this.#trimLost()
     const wallMs = this.#time.nowMs()
     const { settlesInMs } = this.#time
     const extent = {
       ...this.#extent(),
       ...(this.#config.retentionFrom === 'append'
         ? this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0)
-        : this.#ages.datedByTimestamps(this.#replica.paxos, wallMs, settlesInMs === 0, () => this.#blocks())),
+        : this.#ages.datedByTimestamps(
+            this.#replica.paxos,
+            wallMs,
+            settlesInMs === 0,
+            () => this.#bounds.timestampBlocks,
+          )),
     }
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
-    if (step.kind === 'trim') return this.#propose(step.trim, PROPOSE_TIMEOUT_MS)
+    if (step.kind === 'trim') return this.#trimAtCheckpoint(step.trim)
     // Trim between checkpoints only after the records of the last trim are freed, because sizes are measured from the log's start.
-    const cutting = holdsTrimmed
-      ? undefined
-      : (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
+    const cutting =
+      unfreedCount > 0
+        ? undefined
+        : (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
     if (cutting !== undefined || step.againAtMs === Infinity) return cutting
     const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
     this.#dueMs = Math.min(this.#dueMs, this.#clock.nowMs() + Math.max(1, restMs))
     return undefined
+  }
+
+  /** Whether the log lacks records, and neither a round nor the archive will deal with that. */
+  get #lacksRecords(): boolean {
+    const { rounds, archive } = this.#machine
+    return !rounds.hasBegun && archive.list.length === 0 && this.#bounds.lacksRecords
+  }
+
+  /** Trims away the records that this leader still lacks when it has applied its whole log. That happens only after an unsafe recovery. */
+  async #trimLost(): Promise<void> {
+    await this.#replica.readBarrier()
+    if (this.#lacksRecords) await this.hide(this.#bounds.stored.offset, PROPOSE_TIMEOUT_MS)
+  }
+
+  async #trimAtCheckpoint({ upTo, beforeOffset }: Trim): Promise<void> {
+    if (!this.#config.archive) return this.#propose({ upTo, beforeOffset }, PROPOSE_TIMEOUT_MS)
+    await this.#release(beforeOffset)
+    // A TRIM entry frees the log whatever the state machine says, so it may follow only a release that has taken effect.
+    if (beforeOffset <= this.#bounds.keptFrom)
+      await this.#propose({ upTo, beforeOffset: 0 }, PROPOSE_TIMEOUT_MS)
+  }
+
+  /** Makes replicas free the archived records below an offset, which must lie between two batches. */
+  async #release(beforeOffset: number): Promise<void> {
+    if (beforeOffset <= this.#bounds.keptFrom) return
+    const body = encodeStep({ kind: 'release', beforeOffset })
+    await this.#replica.propose({
+      kind: ENTRY_KIND.DATA,
+      recordCount: 0,
+      body,
+      timeoutMs: PROPOSE_TIMEOUT_MS,
+    })
   }
 
   /** Whether the entries up to this slot may be freed. */
@@ -204,7 +245,7 @@ export class Trimming {
 
   /** Trims the oldest survivors of a round if the log is too large. */
   #cutSurvivors(extent: RetainedExtent): Promise<void> | undefined {
-    const { rounds, shownFrom } = this.#machine
+    const [{ rounds }, { shownFrom }] = [this.#machine, extent]
     if (shownFrom >= rounds.state.active.below) return undefined
     const cutBytes = (survivorBytes: number) =>
       surplusSurvivorBytes(this.#config, extent, survivorBytes, this.#isExact.bytes)
@@ -232,7 +273,7 @@ export class Trimming {
   /** Trims between checkpoints if the oldest record has outlived its retention by twice the time between checkpoints. */
   #cutByAge({ end }: RetainedExtent, wallMs: number): Promise<void> | undefined {
     const limit = ageLimit(this.#config)
-    const first = this.#bounds.trimmedBelow
+    const first = this.#bounds.keptFrom
     if (limit === undefined || end.offset === first) return undefined
     const waitMs = trustedInMs(this.#time, limit.ms)
     if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return undefined
@@ -253,14 +294,8 @@ export class Trimming {
     const search = this.#search
     if (this.#config.retentionFrom === 'append') return search.offsetAt(timeMs)
     return search.appendStartOf(
-      await offsetAtTimestamp(this.#blocks(), timeMs, (atMs) => search.offsetAt(atMs)),
+      await offsetAtTimestamp(this.#bounds.timestampBlocks, timeMs, (atMs) => search.offsetAt(atMs)),
     )
-  }
-
-  /** The bounds of the timestamps of the records that are not trimmed. */
-  #blocks(): TimestampBlock[] {
-    const { timestampIndex, nextOffset, lastAppendedAtMs } = this.#machine
-    return timestampIndex.upTo(nextOffset, lastAppendedAtMs).filter(({ end }) => end > this.#bounds.logStart)
   }
 
   /** Whether `atMs` has been reached. If not, schedules the replica to wake up then. */
@@ -273,26 +308,38 @@ export class Trimming {
   async #cut(kind: 'bytes' | 'age', pauseMs: number, find: () => Promise<number>): Promise<void> {
     const isExact = this.#isExact
     const cutAtMs = this.#cutAtMs
-    const beforeOffset = Math.min(await find(), this.#machine.stableOffset)
+    const wanted = await find()
+    const { archive } = this.#config
+    const limit = archive
+      ? await this.#search.appendStartOf(this.#bounds.archivedBelow)
+      : this.#machine.stableOffset
+    const beforeOffset = Math.min(wanted, limit)
     // Give up if the settings changed during the search, which replaces `#isExact`. The offset may not fit the new retention.
     if (isExact !== this.#isExact) return
-    if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
-    isExact[kind] = false
-    cutAtMs[kind] = this.#clock.nowMs() + pauseMs
+    // A release needs the start of a batch, which `localStart` need not be.
+    if (archive && beforeOffset > this.#bounds.localStart) await this.#release(beforeOffset)
+    if (!archive && beforeOffset > this.#bounds.keptFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
+    const waitsForUploads = archive && wanted > limit
+    isExact[kind] &&= waitsForUploads
+    cutAtMs[kind] = this.#clock.nowMs() + (waitsForUploads ? RETRY_MS : pauseMs)
   }
 
   #extent(): RetainedExtent {
     const { paxos, logBytes } = this.#replica
-    const { nextOffset, shownFrom, producerCount, keyCount, rounds, transactions, stableOffset } =
-      this.#machine
+    const { nextOffset, producerCount, keyCount, rounds, transactions, archive } = this.#machine
+    const isArchived = this.#config.archive
+    const shownFrom = isArchived ? this.#bounds.keptFrom : this.#machine.shownFrom
     return {
       logStart: paxos.logStart,
       checkpoints: paxos.checkpoints,
       end: { offset: nextOffset, logBytes },
       shownFrom,
       tableBytes:
-        producerCount * PRODUCER_BYTES + keyCount * KEY_BYTES + transactions.abortedCount * ABORTED_BYTES,
-      stableOffset,
+        producerCount * PRODUCER_BYTES +
+        keyCount * KEY_BYTES +
+        transactions.abortedCount * ABORTED_BYTES +
+        archive.list.length * FILE_BYTES,
+      stableOffset: isArchived ? this.#bounds.archivedBelow : this.#machine.stableOffset,
       copiedBytes: rounds.copiedBytes(shownFrom),
     }
   }

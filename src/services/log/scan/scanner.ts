@@ -27,6 +27,13 @@ export class Scanner {
     capacity: 50_000,
     runningMax: 8,
   })
+  /** Scans that may wait for the archive run apart, so that a slow store holds up no others. */
+  readonly archiveQueue = new WorkQueue({
+    name: 'archive-scans',
+    unit: 'places for scans that wait for the archive',
+    capacity: 50_000,
+    runningMax: 8,
+  })
   readonly #tools: ScanParts
   readonly #index: KeyOffsets | undefined
 
@@ -37,7 +44,8 @@ export class Scanner {
 
   /** The offset of the first record whose producer timestamp is at or after a time, or is the highest. `NO_RECORD` if there is none. */
   findTimestamp(partition: Partition, position: TimestampPosition, holder = OWN_WORK): Promise<number> {
-    return new TimestampSearch(partition, position, { ...this.#tools, queue: this.queue, holder }).run()
+    const queue = partition.localStart > partition.logStart ? this.archiveQueue : this.queue
+    return new TimestampSearch(partition, position, { ...this.#tools, queue, holder }).run()
   }
 
   /** The offset at which the last `count` records begin. If one scan cannot reach it, each remaining offset is assumed to be a record. */
@@ -59,7 +67,13 @@ export class Scanner {
 
   /** Queues and runs a filtered or backward read of the partition. Fails with 'overloaded' if the queue is full. */
   scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
-    return this.queue.run(request.holder ?? OWN_WORK, async () => {
+    const { localStart, logStart } = partition
+    const first = request.fromOffset - Number(request.isBackward === true)
+    const isArchived = localStart > logStart && first < localStart
+    // A backward scan stops where the archive begins. Its reader continues with another, in the other queue.
+    if (request.isBackward === true && localStart > logStart && !isArchived)
+      request = { ...request, untilOffset: Math.max(request.untilOffset ?? 0, localStart) }
+    return (isArchived ? this.archiveQueue : this.queue).run(request.holder ?? OWN_WORK, async () => {
       const { highWatermark, isCurrent } = partition
       // A reader may be positioned beyond the start of an open transaction. A backward scan skips that range like a gap.
       if (request.isBackward === true && request.fromOffset > highWatermark)

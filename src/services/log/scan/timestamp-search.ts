@@ -98,7 +98,10 @@ export class TimestampSearch {
 
   /** Where in the offset range to start searching. Earlier records were appended too early for their timestamps to reach `timeMs`. */
   async #startFor(timeMs: number, { from, leadMs }: TimestampBlock): Promise<number> {
-    return Math.max(from, await this.#step(() => this.#partition.offsetAt(timeMs - leadMs)))
+    return Math.max(
+      from,
+      await this.#step(() => this.#partition.offsetAt(timeMs - leadMs, this.#tools.holder)),
+    )
   }
 
   async *#pages(from: number, end: number): AsyncGenerator<readonly Timed[]> {

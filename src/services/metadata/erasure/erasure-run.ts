@@ -13,6 +13,8 @@ import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
 const PARTITIONS_AT_ONCE = 8
 /** How long an erasure must be blocked before the reason is reported. Most problems resolve themselves. */
 const REPORT_AFTER_MS = 2_000
+const DELETED_ARCHIVE =
+  'A deleted topic of this name may still have files in the archive. If that lasts beyond two minutes, `synod doctor` says why.'
 const WHOLE_LOG = Number.MAX_SAFE_INTEGER
 
 export interface ErasureHost extends ReconcilerHost {
@@ -62,7 +64,11 @@ export class ErasureRun {
   async advance(operation: Operation, budget: PollBudget): Promise<void> {
     const { clock, metadataGroup } = this.#host
     if (clock.nowMs() < this.#dueMs) return
-    const { stepsDone: done, blocker, isDone } = (await this.#runRounds(budget)) ?? (await this.#checkDisks())
+    const {
+      stepsDone: done,
+      blocker,
+      isDone,
+    } = (await this.#runRounds(budget)) ?? (await this.#checkDisks(operation))
     const recordCount = [...this.#recordCounts.values()].reduce((sum, count) => sum + count, 0)
     const { subject } = operation
     const hasCounted = subject.kind === 'erase' && recordCount > (subject.recordCount ?? 0)
@@ -134,7 +140,7 @@ export class ErasureRun {
    * erased entries could pass them to a new replica, so the purge is repeated until one begins after all brokers have dropped them. While a
    * broker is down, the others purge anyway.
    */
-  async #checkDisks(): Promise<Progress> {
+  async #checkDisks({ subject }: Operation): Promise<Progress> {
     const { metadata, disks, newId } = this.#host
     const members = metadata.brokers().map(({ id }) => id)
     const asked = this.#purge
@@ -146,10 +152,16 @@ export class ErasureRun {
       else if (state.group !== undefined) this.#dropped.delete(id)
     const brokers = members.filter((id) => this.#dropped.has(id)).join()
     if (asked?.brokers !== brokers) this.#purge = { name: newId(), brokers }
+    const hasArchive = [...metadata.archive.deleted.values()].some(
+      ({ name }) => subject.kind === 'erase' && name === subject.topic,
+    )
+    const archiveBlocker = hasArchive ? DELETED_ARCHIVE : undefined
     return {
       stepsDone: this.#erasure.partitions.length + purgedCount,
-      blocker: members.map((id) => this.#blockerAt(id, states.get(id))).find((text) => text !== undefined),
-      isDone: asked === this.#purge && purgedCount === members.length,
+      blocker:
+        members.map((id) => this.#blockerAt(id, states.get(id))).find((text) => text !== undefined) ??
+        archiveBlocker,
+      isDone: asked === this.#purge && purgedCount === members.length && !hasArchive,
     }
   }
 

@@ -6,6 +6,7 @@ import { configError, requireLevel, SynodError } from '../../../base/errors.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
+import { ARCHIVE_COMMANDS } from './commands/archive-commands.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster-commands.ts'
 import type { CommandDefinition } from './commands/definition.ts'
 import { ERASURE_COMMANDS } from './commands/erasure-commands.ts'
@@ -36,6 +37,7 @@ export const COMMANDS = [
   ...ACCESS_COMMANDS,
   ...WEBHOOK_COMMANDS,
   ...LEADER_COMMANDS,
+  ...ARCHIVE_COMMANDS,
 ]
 
 /** A command, as stored in the metadata log. */

@@ -20,6 +20,7 @@ import {
 } from '../../../replication/replica/state-machine.ts'
 import type { NamedLeader } from '../port/named-leaders.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
+import { usesArchive } from './commands/archive-commands.ts'
 import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
 import {
   termEvents,
@@ -78,6 +79,17 @@ export class Metadata extends RowMachine<MetadataApplied> {
   /** All webhooks, keyed by `topic/name`. */
   get webhooks(): Pick<Tables['webhooks'], 'size' | 'get' | 'values'> {
     return this.#tables.webhooks
+  }
+
+  /** `deleted` has the deleted topics that may still have files, by id. */
+  get archive() {
+    const tables = this.#tables
+    const deleted: Pick<Tables['deletedArchives'], 'size' | 'get' | 'values'> = tables.deletedArchives
+    return {
+      isInUse: usesArchive(tables),
+      areDeletionsPaused: tables.cluster.areDeletionsPaused === true,
+      deleted,
+    }
   }
 
   get partitionCount(): number {

@@ -1,7 +1,7 @@
 import { requireLevel } from '../../../base/errors.ts'
 import type { ChangeOf, ConfigProblem } from '../../../base/settings.ts'
 import { minInSyncProblem, TOPIC_NAME } from '../../../base/topic.ts'
-import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
+import { archiveProblem, topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
 
 export function isTopicName(name: string): boolean {
   return TOPIC_NAME.test(name)
@@ -9,7 +9,11 @@ export function isTopicName(name: string): boolean {
 
 /** The first problem of a complete configuration, if any. */
 export function configProblem(config: TopicConfig, replicationFactor: number): ConfigProblem | undefined {
-  return topicSettings.boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
+  return (
+    topicSettings.boundsProblem(config) ??
+    minInSyncProblem(config.minInSync, replicationFactor) ??
+    archiveProblem(config)
+  )
 }
 
 /** Validates a change to an existing topic. */

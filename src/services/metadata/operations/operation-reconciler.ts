@@ -102,6 +102,7 @@ export class OperationReconciler {
 
   async #attempt(step: () => Promise<void>): Promise<void> {
     if (this.#task.isStopped || !this.#host.metadataGroup.isController) return
+    this.#host.archives?.wake()
     await step().catch(this.#retryNextRound)
   }
 

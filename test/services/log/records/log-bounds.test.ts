@@ -27,9 +27,9 @@ test('a trim hides records at once, and the replica holds them until its log beg
   const { machine, stored, step, bounds } = open()
   machine.apply(entryAt(3, ENTRY_KIND.TRIM, encodeTrim({ upTo: 0, beforeOffset: 2 })))
   step({ kind: 'hide', beforeOffset: 3 })
-  assert.deepEqual([bounds.trimmedBelow, bounds.logStart, bounds.holdsTrimmed], [2, 3, true])
+  assert.deepEqual([bounds.keptFrom, bounds.logStart, bounds.unfreedCount], [2, 3, 2])
   Object.assign(stored, { slot: 2, offset: 2 })
-  assert.deepEqual([bounds.holdsTrimmed, bounds.hasCutBatch], [false, true])
+  assert.deepEqual([bounds.unfreedCount, bounds.hasCutBatch], [0, true])
 })
 
 test('freeing the entries that a round has replaced trims nothing', () => {

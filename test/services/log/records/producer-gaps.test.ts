@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { brokerId } from '../../../../src/base/ids.ts'
-import { outcomeOf } from '../../../../src/services/log/records/append-outcome.ts'
+import { outcomeOf } from '../../../../src/services/log/replica/append-outcome.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { batch, dataAt } from '../../../replication/entries.ts'

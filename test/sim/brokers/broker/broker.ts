@@ -6,6 +6,7 @@ import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
 import type { BrokerId, ReplicaId } from '../../../../src/base/ids.ts'
+import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
 import { isBugInTask } from '../../../support/test-broker.ts'
 import { MemorySockets } from '../../../support/memory/sockets.ts'
 import type { Random } from '../../../support/random.ts'
@@ -206,6 +207,7 @@ export class SimulatedBroker {
       store,
       transport,
       secrets: fixedSecrets(),
+      archive: { store: undefined, codec: PARQUET },
       bootstrapCalls,
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,

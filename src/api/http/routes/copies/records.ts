@@ -11,7 +11,7 @@ import {
 import { whileWriting } from '../../../service/produce/write.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
-import { jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
+import { ARCHIVE_CODES, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { count, givenTime } from '../../api/schemas.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { reserveUntilSent, sendResponse } from '../../server/response.ts'
@@ -40,7 +40,7 @@ const boundsSchema = z
       ),
     markedCount: count('How many transactions have ended here.'),
     copiedBelow: count(
-      'Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.',
+      'Compaction, an erasure, a restore or the archive has copied the records below this offset, so they no longer name their transactions.',
     ),
     history: z.string().optional().describe('Opaque. It names everything that the log has stored up to now.'),
     hasHistory: z
@@ -48,6 +48,15 @@ const boundsSchema = z
       .optional()
       .describe(
         'Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.',
+      ),
+    archived: z
+      .object({
+        history: z.string().describe('Opaque.'),
+        below: count('It covers the records below this offset.'),
+      })
+      .optional()
+      .describe(
+        'An older `history`, which the log can check for as long as those records are in the archive.',
       ),
   })
   .openapi('CopyBounds')
@@ -119,7 +128,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
           }),
         },
       },
-      problems: [...COPY_CODES, 'offset-trimmed', 'offset-out-of-range', 'replica-behind'],
+      problems: [...COPY_CODES, 'offset-trimmed', 'offset-out-of-range', 'replica-behind', ...ARCHIVE_CODES],
     },
     handle: async ({ env, req }) => {
       const { copies } = env.direct

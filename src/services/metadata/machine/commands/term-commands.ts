@@ -5,6 +5,7 @@ import { boundedTerms, TERM_ID, TERMS_MAX, allTerms, type TopicTerm } from '../.
 import { PARTITIONS_PER_TOPIC_MAX, type Topic } from '../../../../base/topic.ts'
 import { doneWith, rejectWith, termEvents, type MetadataApplied } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
+import { pauseDeletions } from './archive-commands.ts'
 import { defineCommand, FIELD } from './definition.ts'
 import { topicGone } from './topic-checks.ts'
 
@@ -23,11 +24,13 @@ const openTerm = defineCommand({
   effect: 'idempotent',
   needs: 'manage',
   fields: { ...about, term },
-  apply({ name, topicId, term: opened }, tables) {
+  apply({ name, topicId, term: opened, by }, tables) {
     const topic = tables.topics.get(name)?.topic
     if (topic?.id !== topicId) return rejectWith(topicGone(name))
     const terms = allTerms(topic)
     if (terms.some(({ id }) => id === opened.id)) return doneWith({ topicId: topic.id })
+    // A broker opens a term by itself only after a recovery, or on copied data folders.
+    if (by === undefined) pauseDeletions(tables)
     // A partition that was added after the start offsets were read has lost no records, so it gets no start offset (null).
     const starts = topic.partitions.map(({ partition }) => opened.starts[partition] ?? null)
     return withTerms(topic, [...terms, { id: opened.id, starts }], tables)

@@ -198,8 +198,9 @@ const alterTopic = defineCommand({
     const partitions = [...kept, ...added]
     const altered: Topic = { ...topic, config, partitions, revision: topic.revision + 1 }
     rememberAlteration(entry, tables)
+    const turnedOff = topic.config.archive && !config.archive && { hadArchive: true as const }
     tables.topics.put(
-      withCreator({ ...entry, topic: altered, alteredBy: command.requestId }, by, added.length),
+      withCreator({ ...entry, ...turnedOff, topic: altered, alteredBy: command.requestId }, by, added.length),
     )
     const events: MetadataEvent[] = []
     if (!isConfigSame) events.push({ kind: 'topic-altered', topic: altered })
@@ -232,6 +233,8 @@ const deleteTopic = defineCommand({
     tables.formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
     rememberAlteration(entry, tables)
     tables.topics.delete(name)
+    if (topic.config.archive || entry.hadArchive === true)
+      tables.deletedArchives.put({ id: topic.id, name, partitionCount: topic.partitions.length })
     tables.namedLeaders.forget(topic.partitions)
     const groups = topic.partitions.map((placement) => placement.group)
     const events: MetadataEvent[] = [{ kind: 'topic-deleted', topic, groups }]

@@ -25,6 +25,15 @@ interface ClusterEntry {
   readonly nextOperation: number
   /** The highest epoch of any named leader so far. */
   readonly leaderEpoch?: number
+  /** No broker may delete files from the archive. */
+  readonly areDeletionsPaused?: boolean
+}
+
+/** A deleted topic that may still have files in the archive. */
+export interface DeletedArchive {
+  readonly id: string
+  readonly name: string
+  readonly partitionCount: number
 }
 
 export interface OperationStart {
@@ -52,6 +61,7 @@ export class Tables {
   readonly access: AccessTable
   readonly webhooks: JsonTable<string, Webhook>
   readonly namedLeaders: LeaderTable
+  readonly deletedArchives: JsonTable<string, DeletedArchive>
 
   /** Restoring the state calls `checkLevel` before it reads rows that only a newer version may understand. */
   constructor(checkLevel: () => void = () => {}) {
@@ -64,6 +74,7 @@ export class Tables {
     this.access = new AccessTable(stored)
     this.webhooks = new JsonTable<string, Webhook>(stored, { tag: 8, keyOf: webhookKey })
     this.namedLeaders = new LeaderTable(stored)
+    this.deletedArchives = new JsonTable<string, DeletedArchive>(stored, { tag: 10, keyOf: ({ id }) => id })
   }
 
   get cluster(): ClusterEntry {

@@ -34,6 +34,8 @@ export interface TopicEntry {
   readonly alteredBy: string | undefined
   /** How many of its partitions each principal has created. */
   readonly creators?: Readonly<Record<string, number>>
+  /** Its archive was turned off, but it may still have files there. */
+  readonly hadArchive?: true
 }
 
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
@@ -54,6 +56,7 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   readonly #createdCounts = new Map<string, number>()
   readonly #changing = new Set<GroupId>()
   #schemaBytes = 0
+  #archivedCount = 0
 
   constructor(stored: StoredState, activeLevel: () => number) {
     super(stored, {
@@ -71,6 +74,11 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
 
   get partitionCount(): number {
     return this.#partitions.size
+  }
+
+  /** The number of topics that may have files in the archive. */
+  get archivedCount(): number {
+    return this.#archivedCount
   }
 
   /** The sum of `schemaBytes` over all topics. */
@@ -151,7 +159,8 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   }
 
   /** Adds the topic's partitions to the indexes, or removes them. */
-  #count({ topic, creators = {} }: TopicEntry, sign: 1 | -1): void {
+  #count({ topic, creators = {}, hadArchive }: TopicEntry, sign: 1 | -1): void {
+    if (topic.config.archive || hadArchive === true) this.#archivedCount += sign
     this.#schemaBytes += sign * schemaBytes(topic.config)
     for (const [principal, count] of Object.entries(creators))
       addToSum(this.#createdCounts, principal, sign * count)
@@ -180,12 +189,12 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
 }
 
 /** Fills in the fields that a stored topic omits. Keeps their order, so that a restarted replica writes the same bytes as its peers. */
-function completeEntry({ topic, createdBy, alteredBy, creators }: TopicEntry): TopicEntry {
+function completeEntry({ topic, createdBy, alteredBy, ...rest }: TopicEntry): TopicEntry {
   const partitions = topic.partitions.map(({ voters, ...stored }) => ({
     ...stored,
     change: stored.change,
     ...(voters && { voters }),
   }))
   const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, topic.config)
-  return { topic: { ...topic, config, partitions }, createdBy, alteredBy, ...(creators && { creators }) }
+  return { topic: { ...topic, config, partitions }, createdBy, alteredBy, ...rest }
 }

@@ -2,7 +2,7 @@ import { invalidParameter, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { AppendReceipt } from '../port/log.ts'
 import { participationError } from '../port/participation.ts'
-import type { AppliedBatch } from './record-machine.ts'
+import type { AppliedBatch } from '../records/record-machine.ts'
 
 /** Converts the state machine's result to a receipt, or throws the corresponding error. */
 export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt {

@@ -1,0 +1,191 @@
+import { sh } from '../../../base/codec/shell-word.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import { StoreError, type ObjectStore } from '../../../base/object-store/store.ts'
+import { WorkQueue } from '../../../base/pools/work-queue.ts'
+import type { Placements } from '../../../replication/hosting/group-kind.ts'
+import { recordUnavailable } from '../batches/batch-source.ts'
+import type { BlockCodec, RowGroup } from '../blocks/block.ts'
+import { archiveFolderOf } from '../port/archive.ts'
+import type { ArchivedBlock } from '../records/archived-blocks.ts'
+
+/** The time limit of a request that transfers at most one row group. */
+export const SMALL_REQUEST_MS = 30_000
+/** The time limit of an upload, from just before its plan. */
+const UPLOAD_MS = 60_000
+const FILE_BYTES_MIN = 256 * 1024
+/** No topic's name begins with a dot, so these files cannot collide with a topic's folder. */
+const MARKER = '.synod-archive'
+const MARKER_TEXT =
+  'Brokers use this folder only while it has this file. Move or copy it with the other files.\n'
+
+export interface ArchiveOptions {
+  /** Undefined if the broker has no archive target. */
+  readonly store: ObjectStore | undefined
+  readonly codec: BlockCodec
+  /** The memory for the files that are being built. */
+  readonly archiveBytesMax: number
+  readonly uploadMs?: number | undefined
+  /** Whether the cluster has yet to decide if it runs on copies of its data folders. */
+  readonly mayBeCopy: () => boolean
+}
+
+/** What the archive needs of the cluster's metadata. */
+export interface ArchiveMetadata extends Placements {
+  readonly clusterId: string
+  readonly archive: { readonly areDeletionsPaused: boolean }
+}
+
+/** This broker's access to the cluster's folder in the archive, and the limits that all its partitions share (DESIGN.md). */
+export class ArchiveTarget {
+  readonly codec: BlockCodec
+  /** Reads have their own queue, so that a slow store never holds up reads from the disk. */
+  readonly reads = new WorkQueue({
+    name: 'archive-reads',
+    unit: 'places for reads that wait for the archive',
+    capacity: 10_000,
+    runningMax: 8,
+  })
+  /** The work that holds a whole file in memory. */
+  readonly transfers = new WorkQueue({
+    name: 'archive-transfers',
+    unit: 'places for files that wait to be uploaded or verified',
+    capacity: 50_000,
+    runningMax: 2,
+  })
+  /** Listings and deletions. */
+  readonly upkeep = new WorkQueue({
+    name: 'archive-upkeep',
+    unit: 'places for partitions that wait to list or delete files',
+    capacity: 100_000,
+    runningMax: 4,
+  })
+  /** The row groups of the blocks that were read last, least recent first. */
+  readonly footers = new Map<ArchivedBlock, Promise<readonly RowGroup[]>>()
+  readonly uploadMs: number
+  /** The size at which a new block ends. It shrinks after a failed upload, so that a slow link still gets files through in time. */
+  fileBytes: number
+  /** Whether the broker has applied all metadata from before its start. */
+  isReady = false
+  readonly #options: ArchiveOptions
+  readonly #metadata: ArchiveMetadata
+
+  constructor(metadata: ArchiveMetadata, options: ArchiveOptions) {
+    this.#metadata = metadata
+    this.#options = options
+    this.codec = options.codec
+    this.uploadMs = options.uploadMs ?? UPLOAD_MS
+    this.fileBytes = this.#fileBytesMax
+  }
+
+  /** The target as the operator gave it. Undefined if there is none. */
+  get name(): string | undefined {
+    return this.#options.store?.target
+  }
+
+  /** How long after its plan an upload can still create its file. A store gives no such bound, so this adds a margin to the time limit. */
+  get lateUploadMs(): number {
+    return 1.5 * this.uploadMs
+  }
+
+  /** Each of two uploads holds its file twice for a moment. */
+  get #fileBytesMax(): number {
+    return this.#options.archiveBytesMax / 4
+  }
+
+  noteUpload(hasSucceeded: boolean): void {
+    const bytes = this.fileBytes * (hasSucceeded ? 1.25 : 0.5)
+    this.fileBytes = Math.min(this.#fileBytesMax, Math.max(FILE_BYTES_MIN, bytes))
+  }
+
+  /** The name in the store of a file or folder of this cluster. Another cluster, such as one restored from a backup, has its own folder. */
+  pathOf(name: string): string {
+    return `${this.#metadata.clusterId}/${name}`
+  }
+
+  folderOf(group: GroupId): string {
+    const found = this.#metadata.partition(group)
+    if (found === undefined) throw recordUnavailable('The archive of the partition')
+    return this.pathOf(archiveFolderOf(found.topic, found.placement.partition))
+  }
+
+  fileOf(group: GroupId, block: ArchivedBlock): string {
+    return `${this.folderOf(group)}/${fileNameOf(block)}`
+  }
+
+  /** The command that shows a partition's damaged and unknown files. */
+  verifyCommand(group: GroupId): string {
+    return sh`synod topic files ${this.#metadata.partition(group)?.topic.name ?? 'TOPIC'} --verify`
+  }
+
+  /** Runs requests to the store. Error: 'archive-unavailable'. */
+  async use<Result>(requests: (store: ObjectStore) => Promise<Result>): Promise<Result> {
+    const { store } = this.#options
+    if (store === undefined)
+      throw archiveUnavailable(
+        'This broker has no archive target.',
+        'Start it with the same --archive-target as the other brokers.',
+      )
+    try {
+      return await requests(store)
+    } catch (error) {
+      throw error instanceof StoreError ? archiveUnavailable(error.message, error.hint, error) : error
+    }
+  }
+
+  /** Marks the target as this cluster's archive. Call it only while no topic has files anywhere. */
+  mark(): Promise<void> {
+    return this.use((store) => store.put(this.pathOf(MARKER), Buffer.from(MARKER_TEXT), SMALL_REQUEST_MS))
+  }
+
+  /** Throws 'archive-unavailable' unless this is the cluster's archive, and not another bucket, or the empty mount point of a share. */
+  async checkMarker(): Promise<void> {
+    if (await this.has(MARKER)) return
+    throw archiveUnavailable(
+      `${this.name} is not the archive of this cluster, because it lacks the file ${this.pathOf(MARKER)}.`,
+      'Give all brokers the same --archive-target, and check that a shared folder is mounted.',
+    )
+  }
+
+  /** Whether the cluster's folder has this file. */
+  async has(name: string): Promise<boolean> {
+    const range = { position: 0, bytes: 1 }
+    return (await this.use((store) => store.get(this.pathOf(name), range, SMALL_REQUEST_MS))) !== undefined
+  }
+
+  /** Writes a small file, calls `whileThere` with its name, and deletes it. Error: 'archive-unavailable'. */
+  async probe(id: string, whileThere?: (name: string) => Promise<void>): Promise<void> {
+    const name = `.probe-${id}`
+    await this.use((store) => store.put(this.pathOf(name), Buffer.from(id), SMALL_REQUEST_MS))
+    try {
+      await whileThere?.(name)
+    } finally {
+      await this.use((store) => store.remove(this.pathOf(name)))
+    }
+  }
+
+  /** Throws 'archive-unavailable' if this broker must delete nothing, because another cluster may be using the same files. */
+  async checkMayDelete(): Promise<void> {
+    const check = () => {
+      if (!this.isReady || this.#options.mayBeCopy())
+        throw archiveUnavailable('The broker is still starting, and deletes no files yet.', undefined)
+      if (this.#metadata.archive.areDeletionsPaused)
+        throw archiveUnavailable(
+          'Deletions are paused, as they are after an unsafe recovery, or a start on copies of the data folders.',
+          'If no other cluster uses these files any longer: synod archive resume',
+        )
+    }
+    check()
+    await this.checkMarker()
+    check()
+  }
+}
+
+/** The offset comes first and is padded, so that a listing is in the order of the log. */
+export function fileNameOf({ from, slot, chain }: ArchivedBlock): string {
+  return `${String(from).padStart(16, '0')}-${slot}-${chain.toString(16).padStart(8, '0')}.parquet`
+}
+
+export function archiveUnavailable(detail: string, hint: string | undefined, cause?: unknown): SynodError {
+  return new SynodError('archive-unavailable', detail, { hint, retryAfterMs: 1_000, cause })
+}

@@ -1,0 +1,100 @@
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
+
+/** What a range of offsets holds. Times are epoch milliseconds, and 0 if it has no records. */
+export interface BlockExtent {
+  readonly from: number
+  readonly next: number
+  readonly recordCount: number
+  /** The size of its segments. */
+  readonly plainBytes: number
+  /** The append times of the first and of the latest record. */
+  readonly firstMs: number
+  readonly lastMs: number
+}
+
+/** What a reader must know of a block from a source that it trusts: the log, or a backup's manifest. */
+export interface BlockFacts extends BlockExtent {
+  /** The size of the file, and of the footer at its end. */
+  readonly bytes: number
+  readonly footerBytes: number
+  /** The footer's SHA-256, in hexadecimal digits. The footer has the checksums of the row groups, so this covers all records. */
+  readonly footerHash: string
+}
+
+/** The archive of one partition, as its leader reports it. */
+export interface ArchiveStatus {
+  readonly fileCount: number
+  /** The size of those files. */
+  readonly archivedBytes: number
+  /** All records below this offset are archived. */
+  readonly archivedBelow: number
+  /** The records below this offset are only in the archive. */
+  readonly localFrom: number
+  /** An estimate of the log that is not archived yet. */
+  readonly backlogBytes: number
+  /** The age of the oldest record that is not archived, or 0 if there is none. Undefined until the leader has looked it up. */
+  readonly backlogMs: number | undefined
+  /** Why uploads, deletions or reads are failing. */
+  readonly problem: string | undefined
+}
+
+export interface ArchiveFile extends Omit<BlockExtent, 'plainBytes'> {
+  /** Relative to the partition's folder. */
+  readonly name: string
+  readonly bytes: number
+  /** With `verifies`: what is wrong with the file, such as 'is missing'. */
+  readonly fault?: string | undefined
+}
+
+export interface FileQuery {
+  /** The list begins with the file that has this offset, or else with the next one. */
+  readonly from: number
+  readonly limit: number
+  /** Downloads each file and checks its checksums. The page then ends after a few files. */
+  readonly verifies?: boolean | undefined
+}
+
+export interface FilePage {
+  readonly files: readonly ArchiveFile[]
+  /** The `from` of the next page. Undefined after the last file. */
+  readonly next: number | undefined
+  /** The first file may still hold records below this offset, which are trimmed. */
+  readonly logStart: number
+  /** All records below this offset are archived. */
+  readonly archivedBelow: number
+  /** With `verifies`, on the last page: up to 1,000 files in the partition's folder that its log does not know. */
+  readonly unknown?: readonly string[] | undefined
+}
+
+export interface RepairedFile {
+  /** The file was unknown to the log, and is now deleted. Otherwise it is replaced by one with the records that could still be read. */
+  readonly wasUnknown: boolean
+  /** How many of its offsets could not be read anywhere, and are now gaps. */
+  readonly lostCount: number
+}
+
+interface PartitionRef {
+  readonly topic: Topic
+  readonly partition: number
+  readonly holder?: Holder | undefined
+}
+
+/** The files of archived partitions (../archive/DESIGN.md). Each call works at any broker, and can fail as a read at the leader can. */
+export interface ArchiveFiles {
+  /** The folder or S3 URL that holds one folder `partition=N` for each partition. Undefined if this broker has no archive target. */
+  locationOf(topic: Topic): string | undefined
+  /** A page of the partition's files, in the order of their offsets. With `verifies`, errors include 'archive-unavailable'. */
+  files(ref: PartitionRef, query: FileQuery): Promise<FilePage>
+  /**
+   * Replaces a damaged file, or deletes one that the log does not know. Either can lose records for good.
+   * Errors: 'not-found', 'invalid-field' if the file is intact, 'archive-unavailable'.
+   */
+  repair(ref: PartitionRef, name: string): Promise<RepairedFile>
+}
+
+/** The folder of a topic or of one partition, below the folder of its cluster. The id keeps a recreated topic apart from the former one. */
+export function archiveFolderOf({ name, id }: { name: string; id: string }, partition?: number): string {
+  // Query engines read `partition=N` as a column.
+  return `${name}/${id}${partition === undefined ? '' : `/partition=${partition}`}`
+}
