@@ -1,13 +1,10 @@
-import { hasCode, rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { AUDIT_TOPIC, type Topic, type TopicChange, type TopicSpec } from '../../base/topic.ts'
 import { authorOf, type Author } from '../../services/access/principal.ts'
 import { auditError, auditSuccess, checkRecordable, isDenial } from './audit.ts'
 import type { Caller, Need } from './caller.ts'
-import { checkName } from './topics.ts'
-
-/** The maximum number of attempts at a change while other requests keep changing its topic. */
-const ALTER_ATTEMPTS_MAX = 10
+import { changeTopic, checkName } from './topics.ts'
 
 /** An admin change: the operation id and path of the equivalent HTTP route, for the audit log, and the right that it requires. */
 interface Change {
@@ -67,26 +64,16 @@ export class AdminRequest {
 
   /** Alters a topic. `changeOf` runs again if another request changes the topic first. */
   alterTopic(name: string, changeOf: (topic: Topic) => TopicChange): Promise<void> {
-    const { topics } = this.#caller.ports
-    return this.#run(ofTopic('updateTopic', name), async (by, note) => {
+    return this.#run(ofTopic('updateTopic', name), async (_by, note) => {
       rejectInternalTopic(name)
-      for (let attempt = 1; ; attempt++) {
-        const topic = await this.topic(name)
+      const noted = (topic: Topic): TopicChange | undefined => {
         const change = changeOf(topic)
         note(change)
         // Skip a change that changes nothing. Tools that mirror settings send the same values every few minutes.
-        if (change.partitions === undefined && Object.keys(change.config).length === 0) return
-        try {
-          if (this.#isDryRun) await topics.checkAlter(name, change, by)
-          else await topics.alter(name, change, topic.revision, by)
-          return
-        } catch (error) {
-          if (!hasCode(error, 'etag-mismatch')) throw error
-          if (attempt === ALTER_ATTEMPTS_MAX)
-            throw new SynodError('overloaded', `Other requests keep changing topic '${name}'.`)
-          this.#caughtUp = undefined
-        }
+        return change.partitions === undefined && Object.keys(change.config).length === 0 ? undefined : change
       }
+      const found = await this.topic(name)
+      await changeTopic(this.#caller, name, noted, { found, isDryRun: this.#isDryRun, isOneOfMany: true })
     })
   }
 

@@ -1,6 +1,13 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { loweredLimits } from '../../base/display/record-loss.ts'
-import { afterChange, alreadyExists, hasCode, rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import {
+  afterChange,
+  alreadyExists,
+  hasCode,
+  overloaded,
+  rejectInternalTopic,
+  SynodError,
+} from '../../base/errors.ts'
 import { compactsMore, topicSettings } from '../../base/topic-settings.ts'
 import {
   AUDIT_TOPIC,
@@ -26,6 +33,8 @@ import { checkNewSchema } from './schemas/topic-schema.ts'
 
 const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
 const CREATIONS_PER_LOOKUP_MAX = 100
+/** The most attempts at a change while other requests keep changing its topic. */
+const CHANGE_ATTEMPTS_MAX = 10
 
 /** Throws 'invalid-parameter' unless the name is valid for a topic or group. */
 export function checkName(kind: 'topic' | 'group', name: string): void {
@@ -201,8 +210,6 @@ export function findPartition(topic: Topic, partition: number): number {
   })
 }
 
-const PUT_ATTEMPTS_MAX = 5
-
 /** The conditions of a PUT: it only creates, or it only changes this revision. */
 export interface PutConditions {
   readonly onlyCreates: boolean
@@ -213,18 +220,7 @@ export interface PutConditions {
  * Creates the topic, or changes what `spec` names. Errors include 'already-exists', and 'topic-config-differs' for a change that is
  * impossible or could delete records. An old script that only means to create the topic must not undo a longer retention.
  */
-export async function putTopic(caller: Caller, name: string, spec: TopicSpec, conditions: PutConditions) {
-  for (let attempt = 1; ; attempt++)
-    try {
-      return await putOnce(caller, name, spec, conditions)
-    } catch (error) {
-      // Without a condition of the caller's, this error means that another change came between the check and this one.
-      const isRace = conditions.ifRevision === undefined && hasCode(error, 'etag-mismatch')
-      if (!isRace || attempt === PUT_ATTEMPTS_MAX) throw error
-    }
-}
-
-async function putOnce(
+export async function putTopic(
   caller: Caller,
   name: string,
   spec: TopicSpec,
@@ -241,14 +237,17 @@ async function putOnce(
       if (onlyCreates || !hasCode(error, 'topic-config-differs')) throw error
       differs = error
     }
-  const before = await findTopic(caller, name, { linearizable: true })
-  const problem = putProblem(before, spec)
-  if (problem !== undefined)
-    throw new SynodError('topic-config-differs', problem.detail, { ...problem, facts: differs?.facts ?? {} })
-  caller.changes?.set('existed', true)
-  // Change only the revision that was checked.
-  const change = { partitions: spec.partitions, config: spec.config }
-  return { topic: await changeTopic(caller, name, change, ifRevision ?? before.revision), created: false }
+  const changeOf = (before: Topic): TopicChange => {
+    const problem = putProblem(before, spec)
+    if (problem !== undefined)
+      throw new SynodError('topic-config-differs', problem.detail, {
+        ...problem,
+        facts: differs?.facts ?? {},
+      })
+    caller.changes?.set('existed', true)
+    return { partitions: spec.partitions, config: spec.config }
+  }
+  return { topic: await changeTopic(caller, name, changeOf, { ifRevision }), created: false }
 }
 
 function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
@@ -263,13 +262,48 @@ function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
   }
 }
 
-export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {
-  await checkNewSchema(caller, change.config)
-  const topic = await caller.ports.topics.alter(name, change, ifRevision, authorOf(caller.principal))
-  // Wait until the other brokers know the change. Until then, they would send a key to its former partition, accept values that a new
-  // schema forbids, or refuse the records of a reopened topic.
-  await caller.ports.topics.propagate()
-  return topic
+interface ChangeOptions {
+  readonly ifRevision?: number | undefined
+  /** The topic, if the caller has looked it up since its request began. */
+  readonly found?: Topic
+  /** Only checks the change, and resolves with the unchanged topic. */
+  readonly isDryRun?: boolean
+  /** The request has more changes, and calls `propagate` once after all of them. */
+  readonly isOneOfMany?: boolean
+}
+
+/**
+ * Changes a topic, for all protocols. A function derives the change from the current topic, or returns undefined if there is none. It runs
+ * again if another request changes the topic first. Errors include 'invalid-config', 'overloaded', and with `ifRevision` 'etag-mismatch'.
+ */
+export async function changeTopic(
+  caller: Caller,
+  name: string,
+  wanted: TopicChange | ((topic: Topic) => TopicChange | undefined),
+  { ifRevision, found, isDryRun = false, isOneOfMany = false }: ChangeOptions,
+): Promise<Topic> {
+  const { topics } = caller.ports
+  const by = authorOf(caller.principal)
+  const alter = async (change: TopicChange, revision: number | undefined): Promise<Topic> => {
+    await checkNewSchema(caller, change.config)
+    if (isDryRun) return topics.checkAlter(name, change, by).then(() => found ?? findTopic(caller, name))
+    const topic = await topics.alter(name, change, revision, by)
+    // Wait until the other brokers know the change. Until then, they would send a key to its former partition, accept values that a new
+    // schema forbids, or refuse the records of a reopened topic.
+    if (!isOneOfMany) await topics.propagate()
+    return topic
+  }
+  for (let attempt = 1, known = found; attempt <= CHANGE_ATTEMPTS_MAX; attempt++, known = undefined)
+    try {
+      if (typeof wanted !== 'function') return await alter(wanted, ifRevision)
+      const before = known ?? (await findTopic(caller, name, { linearizable: true }))
+      const change = wanted(before)
+      return change === undefined ? before : await alter(change, ifRevision ?? before.revision)
+    } catch (error) {
+      // Without a condition of the caller's, this error means that another change came between the lookup and this one.
+      if (ifRevision !== undefined || !hasCode(error, 'etag-mismatch')) throw error
+    }
+  throw overloaded(`Other requests keep changing topic '${name}'.`)
 }
 
 /**

@@ -246,7 +246,12 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { partitions, config } = c.req.valid('json')
       const { topic: name } = c.req.valid('param')
       const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
-      const topic = await changeTopic(c.env, name, { partitions, config: configChange(config) }, ifRevision)
+      const topic = await changeTopic(
+        c.env,
+        name,
+        { partitions, config: configChange(config) },
+        { ifRevision },
+      )
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
     },

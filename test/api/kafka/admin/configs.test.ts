@@ -132,6 +132,40 @@ test('concurrent edits at different brokers all hold @long', async () => {
   assert.deepEqual(Object.keys(await described('busy')).sort(), names.toSorted())
 })
 
+test('all brokers obey a change as soon as it has its response, by either protocol @long', async (t) => {
+  await cluster.topic('obeyed')
+  const send = async (method: string, url: string, body: object) => {
+    const headers = { 'content-type': 'application/json' }
+    const response = await fetch(url, { method, headers, body: JSON.stringify(body) })
+    return ((await response.json()) as { code?: string }).code ?? 'done'
+  }
+  // Look at the metadata first: a record takes long enough for the change to overtake it.
+  const expectEverywhere = async (config: Partial<TopicConfig>, outcome: string) => {
+    for (const { ports } of cluster.brokers) {
+      const known = ports.topics.known('obeyed')!.config
+      assert.deepEqual(known, { ...known, ...config })
+    }
+    for (const { publicUrl } of cluster.brokers)
+      assert.equal(await send('POST', `${publicUrl}/v1/topics/obeyed/records`, {}), outcome)
+  }
+  for (const [index, { publicUrl, ports }] of cluster.brokers.entries()) {
+    // On loopback, a change often wins the race against its response anyway. So count the waits for the other brokers too.
+    const waits = t.mock.method(ports.topics, 'propagate').mock
+    for (const method of ['PATCH', 'PUT'])
+      for (const closed of [true, false]) {
+        assert.equal(await send(method, `${publicUrl}/v1/topics/obeyed`, { config: { closed } }), 'done')
+        await expectEverywhere({ closed }, closed ? 'topic-closed' : 'done')
+      }
+    // No setting of Kafka closes or reopens a topic.
+    const at = await cluster.connect(index)
+    for (const cleanup of ['compact', 'delete'] as const) {
+      assert.equal(await edit('obeyed', 'cleanup.policy', cleanup, SET, at), 0)
+      await expectEverywhere({ cleanup }, cleanup === 'compact' ? 'key-required' : 'done')
+    }
+    assert.equal(waits.callCount(), 6)
+  }
+})
+
 test('kafkajs replaces all settings at once, unless it only validates @long', async (t) => {
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
