@@ -49,6 +49,8 @@ let loading: Promise<typeof Library> | undefined
 /** The least recently used come first. A schema keeps its identity until it is set again. */
 const cache = new OrderedMap<Schema, { readonly compiled: Compiled; readonly partCount: number }>()
 let cachedPartCount = 0
+/** The new schemas that have passed. A request can propose its schema several times, and compiles it once. */
+const passed = new WeakSet<Schema>()
 
 /** A broker loads the library only when it first meets a schema. */
 export function loadValidator() {
@@ -57,7 +59,7 @@ export function loadValidator() {
 
 /** Call it before settings are proposed, because replicas store any object as a schema. Errors: 'invalid-config', 'overloaded'. */
 export async function checkNewSchema(caller: Caller, { schema }: Partial<TopicConfig>): Promise<void> {
-  if (schema === undefined || schema === null) return
+  if (schema === undefined || schema === null || passed.has(schema)) return
   const problem = topicSettings.boundsProblem({ schema })
   if (problem !== undefined) throw configError({ ...problem, detail: 'The schema is too large.' })
   const { compileNewSchema } = await loadValidator()
@@ -66,6 +68,7 @@ export async function checkNewSchema(caller: Caller, { schema }: Partial<TopicCo
     return payForCompiling(caller, compileNewSchema(schema), pay)
   })
   if (compiled.problem !== undefined) throw configError(compiled.problem)
+  passed.add(schema)
 }
 
 /**

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
+import { Ajv2020 } from 'ajv/dist/2020.js'
 import { createSynodClient } from 'synod-client'
 import { WebSocket } from 'ws'
 import { commandsAt } from '../../../cli/run-command.ts'
@@ -206,6 +207,13 @@ test('a topic with a schema @long', async (t) => {
     )
     await cluster.topic('broken', 1, { schema: { $ref: '#/none' } })
     await refused(client.produce('broken', [{ value: 1 }]), /cannot be checked/)
+  })
+
+  await t.test('is compiled once by a PUT that changes the topic', async (t) => {
+    await cluster.topic('changed')
+    const { mock } = t.mock.method(Ajv2020.prototype, 'compile')
+    assert.equal((await send('PUT', 'topics/changed', { config: { schema } })).status, 200)
+    assert.equal(mock.callCount(), 1)
   })
 
   await t.test('serves others while it checks a costly batch', async () => {
