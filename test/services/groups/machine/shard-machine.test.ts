@@ -99,6 +99,14 @@ test('a recovery keeps the retries below the end of the log, and moves members b
   assert.equal(ordered.owned('a')[0]!.nextOffset, 2)
 })
 
+test('after a recovery of its shard, a group does not repeat a lost revision', () => {
+  const group = new TestGroup('queue', [1])
+  group.shard.send({ kind: 'recover', topics: [{ topicId: 't', term: 'new' }] })
+  assert.equal(group.state.revision, 1)
+  group.shard.send({ kind: 'recover', topics: [] })
+  assert.equal(group.alter({ paused: true }).group.revision, 100_002)
+})
+
 test('a term ends the leases of a group once, however many brokers announce it', () => {
   const queue = new TestGroup('queue', [1])
   const announce = () => queue.shard.send({ kind: 'recover', topics: [{ topicId: 't', term: 'new' }] })

@@ -419,6 +419,19 @@ test('an alter that comes again after another one undoes nothing', () => {
   for (const requestId of ['first', 'second']) assert.deepEqual(run({ ...first, requestId }), repeated)
 })
 
+test('after a recovery, no topic or API key repeats a lost revision', () => {
+  const { metadata, run } = open()
+  const key = (id: string) => ({ id, name: id, hash: id.padEnd(43), grants: [], limits: {}, createdAtMs: 0 })
+  const [kept, lost] = ['K'.repeat(12), 'L'.repeat(12)]
+  run(createTopic({ name: 'a' }))
+  run({ kind: 'createApiKey', key: key(kept) })
+  run({ kind: 'skipLostIds', count: 100 })
+  run({ kind: 'restoreApiKeys', keys: [key(lost)] })
+  run({ kind: 'alterApiKey', id: 'anonymous', change: { grants: ['read:a'] } })
+  const all = [metadata.topic('a')!, ...[kept, lost, 'anonymous'].map((id) => metadata.access.key(id)!)]
+  assert.deepEqual(pluck(all, 'revision'), [101, 101, 101, 101])
+})
+
 test('no group is ever given twice, and no request creates its topic twice @scaled', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {

@@ -10,6 +10,8 @@ import type { Staging } from '../transactions/staging.ts'
 
 /** How far a recovery advances the counter of ids and fencing tokens, to pass those that lost entries issued and clients still know. */
 const SERIALS_SKIPPED = 1_000_000_000
+/** The same for the revision of each group, which is part of its ETag. */
+const REVISIONS_SKIPPED = 100_000
 
 interface Parts {
   readonly state: ShardState
@@ -29,6 +31,13 @@ export function recoverGroups(parts: Parts, { topics }: RecoverCommand): void {
   state.passLostSerials()
   // Jump the id counter past any lost ids, but not for a duplicate command that changes no group: repeated jumps could exhaust it.
   if (topics.length === 0 || due.length > 0) state.serial += SERIALS_SKIPPED
+  // A command without topics follows the recovery of the shard's own log.
+  if (topics.length === 0)
+    for (const groups of state.topics.values())
+      for (const group of groups.values()) {
+        group.revision += REVISIONS_SKIPPED
+        state.save(group)
+      }
   for (const { group, ends, term } of due) {
     if (term !== undefined) {
       group.alterRequests = [...group.alterRequests, term].slice(-REQUESTS_REMEMBERED)

@@ -64,7 +64,7 @@ const alterApiKey = defineCommand({
       })
       .partial(),
   },
-  apply({ id, ifRevision, change }, { access }) {
+  apply({ id, ifRevision, change }, { access, cluster }) {
     const key = access.key(id)
     if (key === undefined) return missing(id)
     const problem =
@@ -78,7 +78,7 @@ const alterApiKey = defineCommand({
       name: change.name ?? key.name,
       grants: change.grants ?? key.grants,
       limits: Object.fromEntries(limits) as Limits,
-      revision: key.revision + 1,
+      revision: Math.max(key.revision, cluster.skippedRevisions ?? 0) + 1,
       ...(typeof expiresAtMs === 'number' ? { expiresAtMs } : {}),
     }
     access.keyTable.put(altered)
@@ -111,7 +111,7 @@ const restoreApiKeys = defineCommand({
   kind: 'restoreApiKeys',
   ...ACCESS_CHANGE,
   fields: { keys: z.array(storedKey.extend({ hash: storedKey.shape.hash.or(z.literal('')) })).readonly() },
-  apply({ keys }, { access }) {
+  apply({ keys }, { access, cluster }) {
     // Skip the keys that are already stored. The entry for anonymous callers is stored only if an administrator has altered it.
     const added = keys.filter(({ id }) => access.keyTable.get(id) === undefined)
     const secret = added.filter(({ id }) => id !== ANONYMOUS)
@@ -129,13 +129,14 @@ const restoreApiKeys = defineCommand({
     const problem =
       anonymous && anonymousProblem({ grants: anonymous.grants, expiresAtMs: anonymous.expiresAtMs })
     if (problem !== undefined) return rejectWith(problem)
-    for (const key of secret) access.keyTable.put({ ...key, revision: 1 })
+    const revision = (cluster.skippedRevisions ?? 0) + 1
+    for (const key of secret) access.keyTable.put({ ...key, revision })
     if (anonymous !== undefined)
       access.keyTable.put({
         ...access.key(ANONYMOUS)!,
         grants: anonymous.grants,
         limits: anonymous.limits,
-        revision: 1,
+        revision,
       })
     return doneWith({ keyIds: added.map(({ id }) => id) }, [{ kind: 'access-changed' }])
   },

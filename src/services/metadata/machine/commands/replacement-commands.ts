@@ -78,7 +78,8 @@ const recoverUnsafely = defineCommand({
 /**
  * Skips `count` Paxos group ids, as the first command after an unsafe recovery of the metadata. Lost entries may have assigned those ids,
  * and schedules or transactions may still refer to them. The skipped groups count as deleted, and no new topic gets their ids.
- * Each topic skips as many revisions, because ETags and the seals of its partitions may name lost ones.
+ * Each topic and API key skips as many revisions, because ETags and the seals of partitions may name lost ones. An issuer's ETag is a
+ * hash of its content, and needs no such care.
  */
 const skipLostIds = defineCommand({
   kind: 'skipLostIds',
@@ -90,7 +91,10 @@ const skipLostIds = defineCommand({
       tables.topics.put({ ...tables.topics.get(topic.name)!, topic })
       return { kind: 'topic-altered', topic }
     })
-    return doneWith({}, events)
+    const { cluster, access } = tables
+    tables.cluster = { ...cluster, skippedRevisions: (cluster.skippedRevisions ?? 0) + count }
+    for (const key of access.keys()) access.keyTable.put({ ...key, revision: key.revision + count })
+    return doneWith({}, [...events, { kind: 'access-changed' }])
   },
 })
 

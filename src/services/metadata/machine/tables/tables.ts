@@ -25,6 +25,8 @@ interface ClusterEntry {
   readonly nextOperation: number
   /** The highest epoch of any named leader so far. */
   readonly leaderEpoch?: number
+  /** The sum that recoveries have skipped. A restored API key and the anonymous entry start above it, because lost entries had their ids. */
+  readonly skippedRevisions?: number
   /** No broker may delete files from the archive. */
   readonly areDeletionsPaused?: boolean
 }
