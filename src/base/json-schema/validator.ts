@@ -14,9 +14,16 @@ const PARTS_MAX = 3_000
 const PIECES_PER_PART = 8
 /** The generated code repeats the path of a subschema for each of its errors. */
 const PATH_CHARACTERS_MAX = 500
-/** The cost of resolving a name, and the memory of the result, grow with the length of the `$id`s around it. */
+/** The longest address of a subschema, without its fragment. Some steps of parsing one take quadratic time. */
 const ID_BYTES_MAX = 200
-const NAMES = ['$id', '$anchor', '$dynamicAnchor', '$ref']
+/** Parsing this many characters of addresses counts as a part. Each address costs some more. */
+const URI_COST = { perPart: 1_000, each: 100 }
+/** Where ajv looks for `$id`s and anchors: in every object but data, in these lists, and in these maps of names to subschemas. */
+const SEARCHED = {
+  data: ['const', 'default'],
+  lists: ['items', 'allOf', 'anyOf', 'oneOf'],
+  maps: ['$defs', 'definitions', 'properties', 'patternProperties', 'dependencies'],
+}
 /** The steps that the check of a value may take. Ordinary values need about one for each byte. */
 const STEPS_PER_VALUE = 20_000
 const STEPS_PER_BYTE = 16
@@ -163,7 +170,6 @@ type Generate = (cxt: KeywordCxt, ruleType?: string) => void
 
 class Compiler {
   partCount = 0
-  #idBytes = 0
   readonly #work = new Work()
   readonly #patterns = new Map<string, { test(text: string): boolean; toString(): string }>()
   /** For each `anyOf` and `oneOf`, the variable that holds the error of its closest alternative. */
@@ -171,7 +177,7 @@ class Compiler {
 
   compile(schema: JsonObject, onUnknown: OnUnknown | undefined): Validator['check'] {
     if (schema['$async'] !== undefined) throw new Error('$async is not supported')
-    this.#survey(schema)
+    this.#survey(schema, '#')
     const validate = this.#newAjv(JSON.stringify(schema), onUnknown).compile(schema)
     this.#closest.clear()
     const work = this.#work
@@ -195,18 +201,31 @@ class Compiler {
     }
   }
 
-  /** Finds what ajv would get wrong, or would work on before any keyword is counted: it resolves each name against the `$id`s around it. */
-  #survey(part: unknown): void {
-    if (typeof part !== 'object' || part === null) return
+  /** Limits the paths that ajv collects before any keyword is counted. A table of thousands of long ones takes quadratic time. */
+  #survey(part: unknown, path: string): void {
+    if (!isJsonObject(part)) return
+    this.#grow(0, path)
     for (const [name, value] of Object.entries(part)) {
-      if (name === '__proto__') throw new Error('the name __proto__ is not supported')
-      if (name === 'nullable' && typeof value === 'boolean' && 'type' in part)
-        throw new Error('nullable belongs to OpenAPI 3.0. Add "null" to the types instead')
-      if (typeof value === 'string' && NAMES.includes(name)) this.#grow(1, '')
-      if (typeof value === 'string' && name === '$id') this.#idBytes += Buffer.byteLength(value)
-      if (this.#idBytes > ID_BYTES_MAX)
-        throw new Error(`its $ids have more than ${ID_BYTES_MAX} bytes together`)
-      this.#survey(value)
+      if (SEARCHED.data.includes(name) || typeof value !== 'object' || value === null) continue
+      if (!(Array.isArray(value) ? SEARCHED.lists : SEARCHED.maps).includes(name))
+        this.#survey(value, `${path}/${name}`)
+      else for (const [key, each] of Object.entries(value)) this.#survey(each, `${path}/${name}/${key}`)
+    }
+  }
+
+  /** Pays for each address that ajv works on. It follows a chain of `$ref`s again for each `$ref` that leads into the chain. */
+  #watchUris(ajv: Ajv2020): void {
+    const uris = ajv.opts.uriResolver
+    const paid = (uri: string): string => {
+      if (Buffer.byteLength(uri.split('#', 1)[0]!) > ID_BYTES_MAX)
+        throw new Error(`an $id in it has more than ${ID_BYTES_MAX} bytes, counting those around it`)
+      this.#grow((URI_COST.each + uri.length) / URI_COST.perPart, '')
+      return uri
+    }
+    ajv.opts.uriResolver = {
+      parse: (uri) => uris.parse(paid(uri)),
+      resolve: (base, uri) => uris.resolve(paid(base), paid(uri)),
+      serialize: (parts) => uris.serialize(parts),
     }
   }
 
@@ -227,6 +246,7 @@ class Compiler {
       ownProperties: Object.getOwnPropertyNames(Object.prototype).some((name) => text.includes(`"${name}"`)),
     })
     ajv.opts.unevaluated = ajv.opts.dynamicRef = false
+    this.#watchUris(ajv)
     const definitionOf = (keyword: string) => ajv.getKeyword(keyword) as { keyword: string; code?: Generate }
     // zod writes `id` as an annotation. With `properties` first, an alternative of another kind fails at its constant.
     const properties = { ...definitionOf('properties'), before: 'maxProperties' }
@@ -235,6 +255,9 @@ class Compiler {
       .removeKeyword('properties')
       .addKeyword(properties as never)
     Object.assign(definitionOf('uniqueItems'), { error: { message: 'must not have duplicate items' } })
+    definitionOf('nullable').code = () => {
+      throw new Error('nullable belongs to OpenAPI 3.0. Add "null" to the types instead')
+    }
     for (const keyword of Object.keys(ajv.RULES.all)) {
       const definition = definitionOf(keyword)
       const { code } = definition
@@ -250,6 +273,9 @@ class Compiler {
     if (UNSUPPORTED.split(' ').includes(keyword)) throw new Error(`${keyword} is not supported`)
     const work = gen.scopeValue('obj', { ref: this.#work })
     if (keyword === 'enum' || keyword === 'const') return this.#generateOneOfValues(cxt)
+    // ajv would silently leave this name out.
+    if (isJsonObject(schema) && Object.hasOwn(schema, '__proto__'))
+      throw new Error('the name __proto__ is not supported')
     const size = sizeOf(keyword, schema)
     this.#grow(1 + size / 4, it.errSchemaPath)
     gen.code(_`${work}.take(${1 + size})`)
@@ -331,7 +357,9 @@ class Compiler {
     if (path.length > PATH_CHARACTERS_MAX)
       throw new Error(`a path in it has more than ${PATH_CHARACTERS_MAX} characters. Move parts to $defs`)
     if ((this.partCount += partCount) > PARTS_MAX)
-      throw new Error(`it has more than ${PARTS_MAX} keywords and subschemas, counting those of patterns`)
+      throw new Error(
+        `it has more than ${PARTS_MAX} keywords and subschemas, counting those of patterns and references`,
+      )
   }
 }
 

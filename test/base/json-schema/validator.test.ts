@@ -168,9 +168,21 @@ test('a schema that is invalid, unsupported or costly to compile is refused with
     ],
     [{ $async: true }, /\$async is not supported/],
     [{ unevaluatedProperties: false }, /unevaluatedProperties is not supported/],
-    [{ $id: `http://a/${'é'.repeat(100)}` }, /\$ids have more than 200 bytes/],
-    [{ x: { y: upTo(60).map((index) => ({ $id: `a${index}/` })) } }, /\$ids have more than 200 bytes/],
-    [{ x: upTo(3_001).map((index) => ({ $anchor: `a${index}` })) }, /more than 3000 keywords/],
+    [{ $id: `http://a/${'é'.repeat(100)}` }, /an \$id in it has more than 200 bytes/],
+    [upTo(60).reduce<JsonObject>((x) => ({ $id: 'abcd/', x }), {}), /an \$id in it has more than 200 bytes/],
+    [
+      { $id: 'a'.repeat(200), x: { allOf: upTo(20_000).map((index) => ({ $anchor: `a${index}` })) } },
+      /more than 3000 keywords/,
+    ],
+    [{ ['a'.repeat(16_400)]: { allOf: upTo(5_000).map(() => ({})) } }, /more than 500 characters/],
+    [
+      {
+        allOf: upTo(250).map((index) => ({ $ref: `#/x/${index}` })),
+        x: [...upTo(1_000).map((index) => ({ $ref: `#/x/${index + 1}` })), {}],
+      },
+      /more than 3000 keywords/,
+    ],
+    [{ $ref: '#/default', default: { type: 'string', nullable: true } }, /Add "null" to the types/],
     [{ type: 'string', nullable: true }, /Add "null" to the types/],
     [JSON.parse('{"properties":{"__proto__":false}}') as JsonObject, /__proto__ is not supported/],
     [{ pattern: '[^\\p{Cc}\\_]' }, /the pattern .* is refused/],
@@ -182,6 +194,15 @@ test('a schema that is invalid, unsupported or costly to compile is refused with
     [{ anyOf: upTo(5_000).map(() => false) }, /more than 3000 keywords|nested too deeply/],
   ]
   for (const [schema, reason] of cases) assert.match(faultOf(schema) ?? 'accepted', reason)
+})
+
+test('data in a schema is not read as keywords', () => {
+  const text = `{"$id":"${'a'.repeat(300)}","type":"string","nullable":true,"__proto__":{"${'b'.repeat(600)}":{}}}`
+  const data: unknown = JSON.parse(text)
+  const schema = { const: data, enum: [data], examples: [data], default: data }
+  assert.equal(faultOf(schema), undefined)
+  assert.equal(checker(schema)(JSON.parse(text)), undefined)
+  assert.match(checker(schema)(JSON.parse(text.replace('{}', '[]')))!, /must be/)
 })
 
 test('long texts in any script, and large maps, stay within their steps @long', () => {
