@@ -1,3 +1,4 @@
+import { cutShort } from '../../base/display/words.ts'
 import { ERRORS } from '../../base/error-codes.ts'
 import { SynodError, type ErrorCode } from '../../base/errors.ts'
 import { redactJson } from '../../base/redact.ts'
@@ -156,20 +157,16 @@ export function toProblem(
     type: `/problems/${code}`,
     title: kind.title,
     status,
-    detail: shorten(known?.message ?? 'The broker failed to process this request.'),
-    instance: shorten(instance),
+    detail: cutShort(known?.message ?? 'The broker failed to process this request.', TEXT_LENGTH_MAX),
+    instance: cutShort(instance, TEXT_LENGTH_MAX),
     code,
     retryable: (kind.retryable && !isPartial) || isSafeToRetry,
     sideEffects:
       restated?.accepted || known?.facts['sideEffects'] === 'possible' ? 'possible' : kind.sideEffects,
-    hint: shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
+    hint: cutShort(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint), TEXT_LENGTH_MAX),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   })
-}
-
-function shorten(text: string): string {
-  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
 }
 
 /** Repeats parts of the problem as headers, for clients that ignore the body. */

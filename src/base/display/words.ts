@@ -14,3 +14,8 @@ export function plural(count: number, noun: string, nouns = `${noun}s`): string 
 export function listText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }
+
+/** Cuts a text after `lengthMax` characters, and marks the cut. */
+export function cutShort(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
+}

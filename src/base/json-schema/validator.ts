@@ -1,10 +1,11 @@
 // Compiles a JSON Schema with ajv, and adds what ajv lacks for hostile input: limits on the compiler's work, and a count of steps in
 // the code that it generates. The build makes one file of this module, so it must share no state with others.
 import { _, Ajv2020, MissingRefError, type ErrorObject, type KeywordCxt, type Name } from 'ajv/dist/2020.js'
+import { cutShort } from '../display/words.ts'
 import { FilterSteps, TooManySteps } from '../filter/steps.ts'
 import { isJsonObject } from '../json.ts'
 import type { ConfigProblem, JsonObject } from '../settings.ts'
-import { cutShort, mismatchOf, type Mismatch } from './mismatch.ts'
+import { mismatchOf, SHOWN_LENGTH_MAX, type Mismatch } from './mismatch.ts'
 import { compilePattern } from './pattern.ts'
 
 const DRAFT = 'https://json-schema.org/draft/2020-12/schema'
@@ -105,9 +106,10 @@ export function fitsPattern(source: string, text: string): boolean {
 }
 
 function faultOf(error: unknown): string {
-  if (error instanceof MissingRefError) return `the $ref '${cutShort(error.missingRef)}' is not in the schema`
+  if (error instanceof MissingRefError)
+    return `the $ref '${cutShort(error.missingRef, SHOWN_LENGTH_MAX)}' is not in the schema`
   if (error instanceof RangeError) return 'it is nested too deeply, or a $ref leads only to itself'
-  return cutShort((error as Error).message.split('\n')[0]!)
+  return cutShort((error as Error).message.split('\n')[0]!, SHOWN_LENGTH_MAX)
 }
 
 /** What the generated code calls while it checks one value. */

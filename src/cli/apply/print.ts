@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Schemas } from 'synod-client/api'
 import { Document, isScalar, visit } from 'yaml'
+import { stringifyJson } from 'synod-client/internal/exact-json'
 import { groupBy, mapConcurrently } from '../../base/collections.ts'
 import { amountText } from '../../base/sizes.ts'
 import { ALGORITHMS } from '../../services/access/issuers.ts'
@@ -28,7 +29,6 @@ import {
   without,
   withSettings,
 } from './state.ts'
-import { exactJson } from './step.ts'
 
 const HEAD = ` yaml-language-server: $schema=synod.schema.json
  For that file: synod apply --schema > synod.schema.json`
@@ -65,7 +65,7 @@ export async function printDeclaration(
     topics: sectionOf(topics),
     ...(permits(grants, 'admin') && (await accessSections(cluster, output))),
   }
-  if (isJson) return output.line(exactJson(content))
+  if (isJson) return output.line(stringifyJson(content))
   const document = new Document(content, { aliasDuplicateObjects: false })
   document.commentBefore = HEAD
   visit(document, { Seq: (_, list) => void (list.flow = list.items.every(isScalar)) })

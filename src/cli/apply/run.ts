@@ -1,5 +1,6 @@
 // Makes the whole plan, and only then carries it out.
 import type { Schemas } from 'synod-client/api'
+import { stringifyJson } from 'synod-client/internal/exact-json'
 import { sh } from '../../base/codec/shell-word.ts'
 import { listText, plural } from '../../base/display/words.ts'
 import { ANONYMOUS } from '../../services/access/principal.ts'
@@ -13,7 +14,7 @@ import { namesText, printable } from '../process/text.ts'
 import { issuerSteps, keySteps } from './access-steps.ts'
 import { DeclarationFile } from './file.ts'
 import { declarationShape, type Declaration, type Section } from './schema.ts'
-import { exactJson, stepText, stepTitle, type PlannedStep, type Planning, type PlanOptions } from './step.ts'
+import { stepText, stepTitle, type PlannedStep, type Planning, type PlanOptions } from './step.ts'
 import { topicSteps } from './topic-steps.ts'
 
 export interface ApplyOptions extends PlanOptions {
@@ -63,7 +64,7 @@ export async function applyFile(
   } finally {
     // Also after a failure, because the steps before it may have created secrets.
     const applied = !isShownOnly && reported.length === steps.length
-    if (json === true) output.line(exactJson({ applied, steps: reported }))
+    if (json === true) output.line(stringifyJson({ applied, steps: reported }))
   }
   if (firstAdmin !== undefined && !isShownOnly)
     planning.notes.push(

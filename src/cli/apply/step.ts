@@ -1,6 +1,8 @@
 // The steps that make a cluster match the file, and how they are shown.
 import { isDeepStrictEqual } from 'node:util'
 import type { Schemas } from 'synod-client/api'
+import { stringifyJson } from 'synod-client/internal/exact-json'
+import { cutShort } from '../../base/display/words.ts'
 import { isJsonObject } from '../../base/json.ts'
 import { amountText } from '../../base/sizes.ts'
 import { missingGrants, type Requirement, type Target } from '../../services/access/requirements.ts'
@@ -93,15 +95,6 @@ export function settingsChange<Config extends object>(
   return { config: config as Config, changes: fieldChanges(before, config, 'config.') }
 }
 
-/** Like `JSON.stringify`, but it writes a bigint as a number. */
-export function exactJson(value: unknown): string {
-  if (typeof value === 'bigint') return String(value)
-  if (Array.isArray(value)) return `[${value.map(exactJson).join()}]`
-  if (!isJsonObject(value)) return JSON.stringify(value)
-  const members = Object.entries(value).filter(([, member]) => member !== undefined)
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${exactJson(member)}`).join()}}`
-}
-
 export function stepTitle({ kind, topic, name, id }: PlannedStep): string {
   return printable(
     `${kind} ${topic === undefined ? '' : `${topic}/`}${name}${id === undefined || id === name ? '' : ` (${id})`}`,
@@ -126,6 +119,6 @@ function valueText(field: string, value: unknown): string {
       ? String(amountText(field, value))
       : typeof value === 'string' && /^[^\n]+$/.test(value)
         ? value
-        : exactJson(value)
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
+        : stringifyJson(value)
+  return cutShort(text, VALUE_LENGTH_MAX)
 }

@@ -1,5 +1,6 @@
 // Checks the JSON Schema of a topic as a broker would, so that a bad one is found before the first change.
 import { dirname, resolve } from 'node:path'
+import { stringifyJson } from 'synod-client/internal/exact-json'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { messageOf } from '../../base/errors.ts'
 import { mismatchText } from '../../base/json-schema/mismatch.ts'
@@ -10,7 +11,7 @@ import { topicSettings } from '../../base/topic-settings.ts'
 import { readNamedFile } from '../client/credentials.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredTopic } from './schema.ts'
-import { exactJson, type Planning } from './step.ts'
+import { type Planning } from './step.ts'
 
 /** Returns the entry with its schema as a broker stores it: read from its file, if it names one, and without bigints. */
 export function withCheckedSchema(planning: Planning, entry: DeclaredTopic, path: EntryPath): DeclaredTopic {
@@ -18,7 +19,7 @@ export function withCheckedSchema(planning: Planning, entry: DeclaredTopic, path
   const given: unknown = entry.config?.schema ?? null
   if (given === null) return entry
   const at = [...path, 'config', 'schema']
-  const schema = typeof given === 'string' ? schemaInFile(planning, given, at) : parsed(exactJson(given))
+  const schema = typeof given === 'string' ? schemaInFile(planning, given, at) : parsed(stringifyJson(given))
   const checked = { ...entry, config: { ...entry.config, schema: schema ?? null } }
   if (schema === undefined) return checked
   const onUnknown = (keyword: string, known: readonly string[]): void => {
@@ -60,7 +61,7 @@ function checkSchedules(
 ): void {
   for (const [, { value }, at] of file.entries([...path, 'schedules'], entry.schedules)) {
     if (value === undefined) continue
-    const text = exactJson(value)
+    const text = stringifyJson(value)
     const { mismatch } = validator.check(JSON.parse(text), Buffer.byteLength(text))
     if (mismatch !== undefined)
       file.fault(

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { randomUUID } from 'node:crypto'
 import type { Schemas } from 'synod-client/api'
+import { stringifyJson } from 'synod-client/internal/exact-json'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
 import { permits } from '../../services/access/requirements.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
@@ -26,15 +27,7 @@ import {
   withSettings,
   type ExistingGroup,
 } from './state.ts'
-import {
-  fieldChanges,
-  exactJson,
-  hasRight,
-  ONLY_NEW,
-  settingsChange,
-  type PlannedStep,
-  type Planning,
-} from './step.ts'
+import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
 
 export interface TopicPlanning extends Planning {
   readonly topic: string
@@ -119,10 +112,10 @@ function groupChange(
   }))
   const fixed = { mode: spec.mode, selection: (selected ?? before)?.selection }
   for (const field of ['mode', 'selection'] as const)
-    if (before !== undefined && exactJson(before[field] ?? null) !== exactJson(fixed[field] ?? null))
+    if (before !== undefined && stringifyJson(before[field] ?? null) !== stringifyJson(fixed[field] ?? null))
       file.fault(
         [...path, field],
-        `The ${field} is ${exactJson(before[field] ?? null)} and cannot be changed.`,
+        `The ${field} is ${stringifyJson(before[field] ?? null)} and cannot be changed.`,
         'Restore that value, or use another name.',
       )
   const actual = { ...defaults, ...before?.config }
@@ -251,7 +244,7 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
     if (planning.isClosed)
       file.fault(path, 'A closed topic takes no schedule.', 'Remove it, or set closed: false.')
     const headers = { 'idempotency-key': randomUUID(), ...(before === undefined && ONLY_NEW) }
-    const request = { params: paramsOf(name), headers, body: {}, bodySerializer: () => exactJson(spec) }
+    const request = { params: paramsOf(name), headers, body: {}, bodySerializer: () => stringifyJson(spec) }
     const action = before === undefined ? 'create' : 'change'
     return [
       {

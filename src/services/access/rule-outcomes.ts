@@ -1,3 +1,4 @@
+import { cutShort } from '../../base/display/words.ts'
 import { matchesPattern } from './key-patterns.ts'
 import { isJsonObject } from '../../base/json.ts'
 import { suggestName } from '../../base/did-you-mean.ts'
@@ -133,8 +134,7 @@ function pathsIn(claims: Claims): string[][] {
 function listed(values: readonly Scalar[]): string {
   const shown = values.slice(0, SHOWN.values).map((value) => {
     if (typeof value !== 'string') return String(value)
-    const text = value.length > SHOWN.characters ? `${value.slice(0, SHOWN.characters)}…` : value
-    return `'${text.replaceAll(/\p{C}/gu, '?')}'`
+    return `'${cutShort(value, SHOWN.characters).replaceAll(/\p{C}/gu, '?')}'`
   })
   return shown.join(', ') + (values.length > shown.length ? ` and ${values.length - shown.length} more` : '')
 }

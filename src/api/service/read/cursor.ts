@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { crc32 } from 'node:zlib'
 
+import { cutShort } from '../../../base/display/words.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 
@@ -71,7 +72,7 @@ export function decodeCursor(text: string): Cursor {
       : undefined
   // Accept only the canonical spelling: each variant would be a separate entry in an HTTP cache.
   if (cursor !== undefined && encodeCursor(cursor) === text) return cursor
-  throw invalidCursor(`'${text.length > 80 ? `${text.slice(0, 80)}…` : text}' is not a valid cursor.`)
+  throw invalidCursor(`'${cutShort(text, 80)}' is not a valid cursor.`)
 }
 
 export function invalidCursor(detail: string): SynodError {

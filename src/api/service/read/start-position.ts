@@ -1,3 +1,4 @@
+import { cutShort } from '../../../base/display/words.ts'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { parsePastTime } from '../../../base/time/timestamp.ts'
@@ -140,7 +141,7 @@ function wholeNumber(text: string): number | undefined {
 }
 
 function shown(text: string): string {
-  return text.length > 80 ? `${text.slice(0, 80)}…` : text
+  return cutShort(text, 80)
 }
 
 function invalid(detail: string): SynodError {
