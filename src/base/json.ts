@@ -49,3 +49,9 @@ function inNameOrder(_name: string, value: unknown): unknown {
     ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
     : value
 }
+
+export function isJsonType(contentType: string | undefined): boolean {
+  if (contentType === undefined || !/json/i.test(contentType)) return false
+  const essence = (contentType.split(';', 1)[0] ?? '').trim().toLowerCase()
+  return essence === 'application/json' || (essence.endsWith('+json') && essence.includes('/'))
+}

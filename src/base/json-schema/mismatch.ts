@@ -1,7 +1,12 @@
-// Words the errors of ajv for a producer.
+// Says what is wrong with the value of a record, in words for a producer. It does not load ajv.
+import { isUtf8 } from 'node:buffer'
 import type { ErrorObject } from 'ajv/dist/2020.js'
+import { asBuffer } from '../codec/bytes.ts'
 import { cutShort } from '../display/words.ts'
+import { parseJsonIfValid } from '../json.ts'
 
+/** Parsing cannot be interrupted, and takes up to 30 times the value's size in memory. */
+const VALUE_BYTES_MAX = 1024 * 1024
 /** The most characters of a schema or a value that a message repeats. */
 export const SHOWN_LENGTH_MAX = 200
 
@@ -11,6 +16,36 @@ export interface Mismatch {
   /** The keyword that has failed. */
   readonly code: string
   readonly detail: string
+}
+
+interface CheckResult {
+  readonly mismatch: Mismatch | undefined
+  readonly stepCount: number
+}
+
+export interface Validator {
+  readonly partCount: number
+  /** The mismatch has the code `cost` if the check needs more steps than a value of `byteCount` bytes may take. */
+  check(value: unknown, byteCount: number): CheckResult
+}
+
+/** `fault` says why a schema is refused, as the end of a sentence. */
+export type Compiled = Validator | { readonly partCount: number; readonly fault: string }
+
+/** Checks the value of a record. `form` is a `RecordForm`. */
+export function verdictOn(
+  { form, value }: { readonly form: string; readonly value: Uint8Array },
+  compiled: Compiled,
+): CheckResult {
+  const failed = (code: string, detail: string) => ({ mismatch: { pointer: '', code, detail }, stepCount: 0 })
+  if (form === 'tombstone') return { mismatch: undefined, stepCount: 0 }
+  if ('fault' in compiled) return failed('schema', `cannot be checked, because ${compiled.fault}`)
+  if (value.length > VALUE_BYTES_MAX) return failed('size', `has more than ${VALUE_BYTES_MAX} bytes`)
+  // Readers would get a text as a text, even if it looks like JSON.
+  if (form === 'text' || form === 'bytes') return failed('form', `is ${form}, not JSON`)
+  const parsed = form === 'json' || isUtf8(value) ? parseJsonIfValid(asBuffer(value).toString()) : undefined
+  if (parsed === undefined) return failed('form', 'is not JSON')
+  return compiled.check(parsed, value.length)
 }
 
 /** Such as `/total must be number`. */

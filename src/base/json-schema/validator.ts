@@ -5,7 +5,7 @@ import { cutShort } from '../display/words.ts'
 import { FilterSteps, TooManySteps } from '../filter/steps.ts'
 import { isJsonObject } from '../json.ts'
 import type { ConfigProblem, JsonObject } from '../settings.ts'
-import { mismatchOf, SHOWN_LENGTH_MAX, type Mismatch } from './mismatch.ts'
+import { mismatchOf, SHOWN_LENGTH_MAX, type Compiled, type Validator } from './mismatch.ts'
 import { compilePattern } from './pattern.ts'
 
 const DRAFT = 'https://json-schema.org/draft/2020-12/schema'
@@ -36,20 +36,6 @@ const KEY_LOOPS = 'additionalProperties patternProperties propertyNames minPrope
 )
 /** V8 keeps an object with more keys as a hash table, which it sorts for each loop over them. */
 const FAST_KEYS_MAX = 127
-
-export interface CheckResult {
-  readonly mismatch: Mismatch | undefined
-  readonly stepCount: number
-}
-
-export interface Validator {
-  readonly partCount: number
-  /** The mismatch has the code `cost` if the check needs more steps than a value of `byteCount` bytes may take. */
-  check(value: unknown, byteCount: number): CheckResult
-}
-
-/** `fault` says why a schema is refused, as the end of a sentence. */
-export type Compiled = Validator | { readonly partCount: number; readonly fault: string }
 
 const OPTIONS = { strict: false, logger: false, validateFormats: false, code: { optimize: false } } as const
 let metaChecker: Ajv2020 | undefined

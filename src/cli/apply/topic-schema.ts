@@ -3,14 +3,15 @@ import { dirname, resolve } from 'node:path'
 import { stringifyJson } from 'synod-client/internal/exact-json'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { messageOf } from '../../base/errors.ts'
-import { mismatchText } from '../../base/json-schema/mismatch.ts'
-import { compileNewSchema, type Validator } from '../../base/json-schema/validator.ts'
-import { isJsonObject } from '../../base/json.ts'
+import { mismatchText, verdictOn, type Validator } from '../../base/json-schema/mismatch.ts'
+import { compileNewSchema } from '../../base/json-schema/validator.ts'
+import { isJsonObject, isJsonType } from '../../base/json.ts'
 import type { JsonObject } from '../../base/settings.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
+import { isFieldGiven } from '../../services/log/port/record.ts'
 import { readNamedFile } from '../client/credentials.ts'
 import type { EntryPath } from './file.ts'
-import type { DeclaredTopic } from './schema.ts'
+import type { DeclaredSchedule, DeclaredTopic } from './schema.ts'
 import { type Planning } from './step.ts'
 
 /** Returns the entry with its schema as a broker stores it: read from its file, if it names one, and without bigints. */
@@ -59,15 +60,23 @@ function checkSchedules(
   path: EntryPath,
   validator: Validator,
 ): void {
-  for (const [, { value }, at] of file.entries([...path, 'schedules'], entry.schedules)) {
-    if (value === undefined) continue
-    const text = stringifyJson(value)
-    const { mismatch } = validator.check(JSON.parse(text), Buffer.byteLength(text))
+  for (const [, schedule, at] of file.entries([...path, 'schedules'], entry.schedules)) {
+    const field = (['value', 'text', 'base64'] as const).find((name) => isFieldGiven(schedule, name))
+    if (field === undefined) continue
+    const { mismatch } = verdictOn(valueIn(schedule, field), validator)
     if (mismatch !== undefined)
       file.fault(
-        [...at, 'value'],
+        [...at, field],
         `The value does not match the topic's schema: ${mismatchText(mismatch)}.`,
-        'Correct one of the two.',
+        mismatch.code === 'form' ? 'Give it as `value`.' : 'Correct one of the two.',
       )
   }
+}
+
+/** As a broker reads it: a text or bytes are JSON only if the content type says so, and then lose their byte order mark. */
+function valueIn(schedule: DeclaredSchedule, field: 'value' | 'text' | 'base64') {
+  if (field === 'value') return { form: 'json', value: Buffer.from(stringifyJson(schedule.value)) }
+  const value = Buffer.from(schedule[field]!, field === 'text' ? 'utf8' : 'base64')
+  if (!isJsonType(schedule.contentType)) return { form: field === 'text' ? 'text' : 'bytes', value }
+  return { form: 'json', value: Buffer.from(new TextDecoder().decode(value)) }
 }

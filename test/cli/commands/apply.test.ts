@@ -154,6 +154,20 @@ apiKeys:
         '4:75: A closed topic takes no schedule.',
       ],
     )
+    const forms = `topics:
+  fresh:
+    config: { schema: '@order.json' }
+    schedules:
+      a: { cron: '@daily', text: '{}' }
+      b: { cron: '@daily', base64: e30= }
+      c: { cron: '@daily', text: '1', contentType: application/json }
+      d: { cron: '@daily', base64: e30=, contentType: application/json }
+      e: { cron: '@daily', key: tombstone }`
+    assert.deepEqual(await faultsOf(forms), [
+      "5:28: The value does not match the topic's schema: the value is text, not JSON.",
+      "6:28: The value does not match the topic's schema: the value is bytes, not JSON.",
+      "7:28: The value does not match the topic's schema: the value must be object.",
+    ])
     const { out, err } = await apply("topics: { fresh: { config: { schema: '@order.json' } } }", '--dry-run')
     assert.match(out, /config.schema.type: object/)
     assert.match(err, /synod.yaml:1:30: 'requird' is not a keyword.* Did you mean 'required'/)

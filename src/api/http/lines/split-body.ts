@@ -9,8 +9,9 @@ import {
   SLICED_DEPTH_MAX,
 } from '../../../base/codec/json-syntax.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { isJsonType } from '../../../base/json.ts'
 import { withoutBom } from '../records/json-slices.ts'
-import { isJsonType, isNdjsonType, namedContentType } from '../records/record-draft.ts'
+import { isNdjsonType, namedContentType } from '../records/record-draft.ts'
 
 const NEWLINE = 0x0a
 const CARRIAGE_RETURN = 0x0d

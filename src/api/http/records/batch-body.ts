@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../../base/json.ts'
+import { isJsonObject, isJsonType } from '../../../base/json.ts'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
@@ -22,7 +22,7 @@ import {
 } from '../../service/produce/record-limits.ts'
 import type { TopicDraft } from '../../service/transact.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
-import { isJsonType, parseBase64, parseKey } from './record-draft.ts'
+import { parseBase64, parseKey } from './record-draft.ts'
 import { keyConditionOf } from './key-etag.ts'
 
 const PLAIN_FIELDS = [

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 
 import { invalidParameter } from '../../../base/errors.ts'
+import { isJsonType } from '../../../base/json.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
 import {
   checkHeaders,
@@ -26,12 +27,6 @@ export function namedContentType(contentType: string | undefined): string | unde
 
 export function isNdjsonType(contentType: string): boolean {
   return NDJSON_TYPES.includes((contentType.split(';', 1)[0] ?? '').trim().toLowerCase())
-}
-
-export function isJsonType(contentType: string | undefined): boolean {
-  if (contentType === undefined || !/json/i.test(contentType)) return false
-  const essence = (contentType.split(';', 1)[0] ?? '').trim().toLowerCase()
-  return essence === 'application/json' || (essence.endsWith('+json') && essence.includes('/'))
 }
 
 /**

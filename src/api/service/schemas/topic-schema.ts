@@ -1,22 +1,16 @@
 // Applies the `schema` of a topic, for all protocols and all ways to produce.
-import { isUtf8 } from 'node:buffer'
-import { asBuffer } from '../../../base/codec/bytes.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { OrderedMap } from '../../../base/collections.ts'
 import { configError, overloaded, SynodError } from '../../../base/errors.ts'
-import { parseJsonIfValid } from '../../../base/json.ts'
 import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import type * as Library from '../../../base/json-schema/validator.ts'
-import { mismatchText, type Mismatch } from '../../../base/json-schema/mismatch.ts'
-import type { CheckResult, Compiled } from '../../../base/json-schema/validator.ts'
+import { mismatchText, verdictOn, type Compiled, type Mismatch } from '../../../base/json-schema/mismatch.ts'
 
 type Schema = NonNullable<TopicConfig['schema']>
 
-/** Parsing cannot be interrupted, and takes up to 30 times the value's size in memory. */
-const VALUE_BYTES_MAX = 1024 * 1024
 /** A check lets other callers go first after this many bytes and steps: a few milliseconds. */
 const COST_PER_TURN = 256 * 1024
 /** The cost of a value besides its bytes and steps, and of a mismatch. */
@@ -151,18 +145,6 @@ function remember(schema: Schema, compiled: Compiled): Compiled {
     cache.delete(oldest)
   }
   return compiled
-}
-
-function verdictOn({ form, value }: Pick<RecordDraft, 'form' | 'value'>, compiled: Compiled): CheckResult {
-  const failed = (code: string, detail: string) => ({ mismatch: { pointer: '', code, detail }, stepCount: 0 })
-  if (form === 'tombstone') return { mismatch: undefined, stepCount: 0 }
-  if ('fault' in compiled) return failed('schema', `cannot be checked, because ${compiled.fault}`)
-  if (value.length > VALUE_BYTES_MAX) return failed('size', `has more than ${VALUE_BYTES_MAX} bytes`)
-  // Readers would get a text as a text, even if it looks like JSON.
-  if (form === 'text' || form === 'bytes') return failed('form', `is ${form}, not JSON`)
-  const parsed = form === 'json' || isUtf8(value) ? parseJsonIfValid(asBuffer(value).toString()) : undefined
-  if (parsed === undefined) return failed('form', 'is not JSON')
-  return compiled.check(parsed, value.length)
 }
 
 function schemaMismatch({ name }: Topic, errors: readonly PlacedMismatch[]): SynodError {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
+import { isJsonType } from '../../../../src/base/json.ts'
 import {
   checkHeaders,
   checkKey,
@@ -10,7 +11,7 @@ import {
   RECORD_HEADERS_BYTES_MAX,
   RECORD_HEADERS_MAX,
 } from '../../../../src/api/service/produce/record-limits.ts'
-import { isJsonType, valueOfBody } from '../../../../src/api/http/records/record-draft.ts'
+import { valueOfBody } from '../../../../src/api/http/records/record-draft.ts'
 
 const makeError = (detail: string, hint: string) => new SynodError('invalid-field', detail, { hint })
 
