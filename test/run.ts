@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { mapConcurrently } from '../src/base/collections.ts'
 import { Report } from './support/runner/report.ts'
+import { watchTests } from './support/runner/watchdog.ts'
 
 /** Tests that need processes of their own belong to the long tier, except for the smoke tests and the table of rights. */
 const LONG_FILES = /^system\/(?!smoke\/|access\/matrix\/)|\.solo\./
@@ -96,15 +97,16 @@ const compiled = (name: string): string => resolve('dist/test', name.replace(/ts
 
 /** The path of a module that defines the tests of all these files. */
 function entryOf(name: string, files: readonly string[]): string {
-  if (files.length === 1) return compiled(files[0]!)
   const url = (file: string) => pathToFileURL(compiled(file)).href
+  const load = (file: string) => `import ${JSON.stringify(url(file))}`
   // Once no test is left to run, Node runs the `after` hooks of all files. So the first test lasts until all files have loaded.
-  const lines = [
+  const shared = [
     "import { test } from 'node:test'",
     `import { pauseAsyncHooks } from ${JSON.stringify(url('support/runner/async-hooks.ts'))}`,
     `const loading = (async () => { for (const url of ${JSON.stringify(files.map(url))}) await import(url) })()`,
     `test('all files load', () => loading.then(${name.startsWith('system/') ? '' : 'pauseAsyncHooks'}))`,
   ]
+  const lines = [load('support/runner/running-test.ts'), ...(files.length === 1 ? files.map(load) : shared)]
   const entry = compiled(`${name.replaceAll(/\W+/g, '-')}.${tier ?? 'named'}.ts`)
   writeFileSync(entry, lines.join('\n'))
   return entry
@@ -113,10 +115,19 @@ function entryOf(name: string, files: readonly string[]): string {
 const processes = [...filesByProcess].filter(([, files]) => files.length > 0)
 const report = new Report({ processCount: processes.length, listsEachTest: tier === undefined })
 
-/** Ends a process that hangs. */
-function timeoutMsOf(name: string): number {
-  if (options['no-timeout'] === true) return Infinity
-  return (name.startsWith('sim/') ? 60 : 30) * 60_000
+/** Runs a process, and ends it if it takes too long, or if one of its tests uses too much CPU time. */
+async function runProcess(name: string, files: readonly string[]): Promise<void> {
+  const limits = name.startsWith('sim/') ? { minutes: 60, cpuMinutes: 20 } : { minutes: 30, cpuMinutes: 5 }
+  const msOf = (minutes: number) => (options['no-timeout'] === true ? Infinity : minutes * 60_000)
+  const entry = entryOf(name, files)
+  const endWatch = watchTests(entry, msOf(limits.cpuMinutes))
+  const startMs = performance.now()
+  await report.follow(name, run({ files: [entry], timeout: msOf(limits.minutes) }), () => {
+    const { test, isKilled } = endWatch()
+    if (isKilled) return { test, why: `it had used ${limits.cpuMinutes} minutes of CPU time` }
+    const isLate = performance.now() - startMs >= msOf(limits.minutes)
+    return isLate ? { test, why: `the process had run for ${limits.minutes} minutes` } : undefined
+  })
 }
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
@@ -130,7 +141,5 @@ process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
 const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 4 : 3))
 // One `run` for all processes would hold back the events of each until the earlier ones have ended.
-await mapConcurrently(processes, concurrency, ([name, files]) =>
-  report.follow(name, run({ files: [entryOf(name, files)], timeout: timeoutMsOf(name) })),
-)
+await mapConcurrently(processes, concurrency, ([name, files]) => runProcess(name, files))
 process.exitCode = report.end() ? 0 : 1

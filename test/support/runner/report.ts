@@ -13,6 +13,11 @@ export const FAILURES_FILE = 'dist/failures.log'
 
 type Result = Extract<TestEvent, { type: 'test:pass' | 'test:fail' }>
 
+interface Hang {
+  readonly test: string
+  readonly why: string
+}
+
 interface Options {
   readonly processCount: number
   readonly listsEachTest: boolean
@@ -31,8 +36,12 @@ export class Report {
     this.#options = options
   }
 
-  /** Reports the events of one process until it has ended. */
-  async follow(name: string, events: AsyncIterable<TestEvent>): Promise<void> {
+  /** Reports the events of one process until it has ended. Then `hangOf` says whether the runner has ended it, and in which test. */
+  async follow(
+    name: string,
+    events: AsyncIterable<TestEvent>,
+    hangOf: () => Hang | undefined,
+  ): Promise<void> {
     const startMs = performance.now()
     let [output, testCount, failedCount] = ['', 0, 0]
     for await (const event of events) {
@@ -42,13 +51,19 @@ export class Report {
         output += `${event.data.message}\n`
         if (this.#options.listsEachTest) this.#print(colors.dim(`    ${event.data.message}`))
       } else if (event.type === 'test:fail') {
-        this.#failed(event, name, output)
+        const { error } = event.data.details
+        this.#failed(event.data.name, withSourceLines(inspect(error.cause ?? error)), name, output)
         output = ''
         failedCount++
       } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
         this.#passed(event)
         testCount++
       }
+    }
+    const hang = hangOf()
+    if (hang !== undefined) {
+      this.#failed(hang.test, `The runner ended the process of this test, because ${hang.why}.`, name, output)
+      failedCount++
     }
     this.#endedCount++
     const mark = failedCount > 0 ? colors.red('✖') : colors.green('✔')
@@ -75,12 +90,12 @@ export class Report {
       this.#print(`  ${name} ${colors.dim(`(${Math.round(details.duration_ms)} ms)`)}`)
   }
 
-  #failed({ data: { name, details } }: Result & { type: 'test:fail' }, source: string, output: string): void {
+  #failed(name: string, reason: string, source: string, output: string): void {
     const title = `${colors.red(`✖ ${name}`)} (${source})`
     const lines = output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')
     const printed = lines === '' ? '' : `\nIts process had printed:\n${colors.dim(lines)}`
     this.#print(`  ${title}`)
-    const failure = `${title}\n${withSourceLines(inspect(details.error.cause ?? details.error))}${printed}`
+    const failure = `${title}\n${reason}${printed}`
     this.#failures.push(failure)
     appendFileSync(FAILURES_FILE, `\n${failure}\n`)
   }
