@@ -34,6 +34,7 @@ RIGHT_REJECTIONS = re.compile(
             "is named twice",
             "name the same delivery",
             "'jwks' excludes",
+            "has If-Match and If-None-Match",
             "An erasure takes up to",
             # A schema counts characters, not bytes.
             "is not a valid group name",
@@ -54,6 +55,8 @@ RIGHT_REJECTIONS = re.compile(
             "is not a valid value for '(from|to)'",
             # Schemathesis guesses that an issuer's field `issuer` is the path parameter. That is its `name`.
             "is not a valid value for 'issuer'",
+            # Schemathesis invents ETags for this header, although its pattern allows only `*`.
+            "is not a valid value for 'if-none-match'",
             # A pattern cannot limit a duration that has a unit.
             "is not a valid value for 'delay'",
             # Which brokers exist is not a matter of the schema.
