@@ -10,6 +10,10 @@ const assert = {
     const [left, right] = [show(actual), show(expected)]
     if (left !== right) throw new Error(message ?? `${left} is not ${right}`)
   },
+  async rejects(promise: Promise<unknown>, kind: abstract new (...args: never[]) => Error): Promise<void> {
+    const outcome = await promise.catch((error: unknown) => error)
+    if (!(outcome instanceof kind)) throw new Error(`${show(outcome)} is not a ${kind.name}`)
+  },
 }
 
 /** A canonical form: keys are sorted, and values that JSON lacks are spelled out. */
