@@ -135,6 +135,8 @@ export const SAMPLE_LOG = [
   },
   { kind: 'skipLostIds', count: 100 },
   { kind: 'nameLeaders', leaders: [{ group: 1, broker: 2 }], atMs: 11 },
+  { kind: 'setDeletionsPaused', arePaused: true },
+  { kind: 'forgetArchive', topicId: 'gone' },
 ] as readonly MetadataCommand[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */

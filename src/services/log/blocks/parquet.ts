@@ -97,7 +97,7 @@ function encodeFooter(groups: readonly RowGroup[]): Uint8Array {
   writeMetadata(out, {
     version: 1,
     // Spark parses this, and expects a version.
-    created_by: 'synod version 1',
+    created_by: 'Synod version 1',
     schema: SCHEMA,
     num_rows: BigInt(groups.reduce((sum, { recordCount }) => sum + recordCount, 0)),
     row_groups: groups.map(describeGroup),
