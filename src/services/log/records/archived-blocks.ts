@@ -155,7 +155,7 @@ export class ArchivedBlocks {
     // A block that was read before records were removed would bring them back.
     const isStale = basis < this.progress.value.changedAt || facts.from < at.logStart
     if (this.planned !== undefined || isStale || !this.#fits(facts, at)) return
-    this.planned = this.#put({ ...facts, slot: at.slot, chain: at.chain >>> 0, state: 'planned' })
+    this.planned = this.#put({ slot: at.slot, chain: at.chain >>> 0, state: 'planned', ...facts })
   }
 
   /** Whether a block begins and ends where others do, so that it continues the list, or replaces whole blocks. */

@@ -1,6 +1,7 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import { configError, hasCode, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
+import { sharedRun } from '../../../base/time/shared-run.ts'
 import {
   archiveProblem,
   DEFAULT_TOPIC_CONFIG,
@@ -22,7 +23,6 @@ const ASK_MS = 5_000
 const DELETED_TOPICS_MAX = 10_000
 const SAME_TARGET =
   'Start all brokers with the same --archive-target: an S3 URL, or a folder that they share.'
-const HOLDER = { group: 'archive-checks', caller: '', isAdmin: false }
 
 type Report = Omit<BrokerArchive, 'broker'>
 
@@ -34,6 +34,9 @@ export class ArchiveChecks implements ArchiveAdmin {
   readonly #controller: ControllerCalls
   /** Its request is the name of a file that the broker must see. */
   readonly #call: Call<string | null, Report>
+  /** Concurrent callers share these, so that no number of them multiplies the requests to the store. */
+  readonly #sharedCheck = sharedRun(() => this.#checkShared())
+  readonly #sharedReports = sharedRun(() => this.#askAll(null))
 
   constructor(node: Node<Metadata>, target: ArchiveTarget, files: ArchiveFiles, controller: ControllerCalls) {
     this.#node = node
@@ -43,13 +46,13 @@ export class ArchiveChecks implements ArchiveAdmin {
     this.#call = node.router.calls.define({
       name: 'archive-check',
       effect: 'read-only',
-      run: (probe) => target.upkeep.run(HOLDER, () => this.#report(probe)),
+      run: (probe) => this.#report(probe),
     })
   }
 
   async describe(): Promise<ClusterArchive> {
     const { isInUse, areDeletionsPaused, deleted } = this.#node.metadata.archive
-    const reports = await this.#askAll(null)
+    const reports = await this.#sharedReports()
     const brokers = [...reports].map(([broker, report]) => ({
       broker,
       ...(report ?? { problem: 'The broker, or its archive target, does not respond.' }),
@@ -68,13 +71,11 @@ export class ArchiveChecks implements ArchiveAdmin {
     const problem = archiveProblem(topicSettings.merge(before?.config ?? DEFAULT_TOPIC_CONFIG, change))
     if (problem !== undefined) throw configError(problem)
     await this.#controller.catchUp()
-    await this.#target.upkeep
-      .run(HOLDER, () => this.#checkShared())
-      .catch((error: unknown) => {
-        throw hasCode(error, 'archive-unavailable')
-          ? notReady(this.#node.self.broker, error.message, error.hint)
-          : error
-      })
+    await this.#sharedCheck().catch((error: unknown) => {
+      throw hasCode(error, 'archive-unavailable')
+        ? notReady(this.#node.self.broker, error.message, error.hint)
+        : error
+    })
   }
 
   /** Has all brokers read a new file. That also finds folders which have the same path on each machine, but are not shared. */
@@ -120,12 +121,10 @@ export class ArchiveChecks implements ArchiveAdmin {
   }
 
   async #askAll(probe: string | null): Promise<Map<BrokerId, Report | undefined>> {
-    const { metadata, router, self } = this.#node
+    const { metadata, router } = this.#node
     const members = metadata.brokers().map(({ id }) => id)
-    // This broker has written the probe, and holds a turn of the queue in which its own check would wait.
-    const asked = probe === null ? members : members.filter((id) => id !== self.broker)
-    const reports = await router.calls.askAll(asked, this.#call, probe, { timeoutMs: ASK_MS })
-    return new Map(asked.map((id) => [id, reports.get(id)]))
+    const reports = await router.calls.askAll(members, this.#call, probe, { timeoutMs: ASK_MS })
+    return new Map(members.map((id) => [id, reports.get(id)]))
   }
 
   async #report(probe: string | null): Promise<Report> {
