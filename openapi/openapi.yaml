@@ -53,7 +53,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -65,7 +65,6 @@ components:
         - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
-        - 502: `archive-damaged`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -4153,6 +4152,162 @@ components:
       required:
         - beforeOffset
       additionalProperties: false
+    ArchiveFileList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/ArchiveFile"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+        location:
+          type: string
+          description: The topic’s folder, with a folder `partition=N` for each partition. Omitted without a target.
+        unknownFiles:
+          type: array
+          items:
+            $ref: "#/components/schemas/UnknownFile"
+          description: "With `verify`: files in those folders that the log does not list, up to 1,000 per partition."
+      required:
+        - items
+    ArchiveFile:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        name:
+          type: string
+          description: The name within the folder of its partition.
+        address:
+          type: string
+          description: The full path or S3 URL.
+        firstOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The start of the file’s range of offsets.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The first offset after that range.
+          format: int64
+        trimmedBelow:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Present if the file still holds trimmed records. Leave out those below this offset.
+          format: int64
+        recordCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of records, including trimmed ones.
+          format: int64
+        sizeBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The size of the file.
+          format: int64
+        firstAppendedAt:
+          type: string
+          format: date-time
+          description: When its first record was appended. Omitted without records.
+          example: 2026-01-31T12:00:00.000Z
+        lastAppendedAt:
+          type: string
+          format: date-time
+          description: The same for its latest record.
+          example: 2026-01-31T12:00:00.000Z
+        fault:
+          type: string
+          description: "With `verify`: what is wrong with it, such as `is missing`."
+      required:
+        - partition
+        - name
+        - address
+        - firstOffset
+        - nextOffset
+        - recordCount
+        - sizeBytes
+    UnknownFile:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        name:
+          type: string
+          description: The name within the folder of its partition.
+        address:
+          type: string
+          description: The full path or S3 URL.
+      required:
+        - partition
+        - name
+        - address
+    Archive:
+      type: object
+      properties:
+        inUse:
+          type: boolean
+          description: Whether any topic, even a deleted one, may have files.
+        deletionsPaused:
+          type: boolean
+          description: Whether brokers delete no files.
+        deletedTopicCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The deleted topics that may still have files.
+          format: int64
+        brokers:
+          type: array
+          items:
+            $ref: "#/components/schemas/BrokerArchive"
+      required:
+        - inUse
+        - deletionsPaused
+        - deletedTopicCount
+        - brokers
+    BrokerArchive:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        target:
+          type: string
+          description: Omitted if the broker has none, or does not respond.
+        problem:
+          type: string
+          description: Why it cannot use the archive, or that it does not respond.
+        keepsVersions:
+          type: boolean
+          description: Whether the bucket keeps earlier versions, and so erased records. Omitted if unknown.
+      required:
+        - id
+    ArchiveChange:
+      type: object
+      properties:
+        deletionsPaused:
+          type: boolean
+          description: Set it to `false` only if no other cluster uses the same files.
+      required:
+        - deletionsPaused
+      additionalProperties: false
     Fetched:
       type: object
       properties:
@@ -7042,6 +7197,15 @@ components:
       description: The name of a consumer group, with at most 255 bytes.
       name: group
       in: path
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
     consistency-query:
       schema:
         type: string
@@ -7064,14 +7228,17 @@ components:
       description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
       name: read-after
       in: header
-    pageToken-query:
+    limit-query:
       schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 1000
+        default: 100
+        description: The maximum number of items.
       required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
+      description: The maximum number of items.
+      name: limit
       in: query
     if-none-match-header:
       schema:
@@ -7094,18 +7261,6 @@ components:
       description: The partition number, starting at 0.
       name: partition
       in: path
-    limit-query:
-      schema:
-        type: integer
-        format: int64
-        minimum: 1
-        maximum: 1000
-        default: 100
-        description: The maximum number of items.
-      required: false
-      description: The maximum number of items.
-      name: limit
-      in: query
     acks-query:
       schema:
         type: string
@@ -7684,6 +7839,8 @@ paths:
         - upgrade-unfinished
         - invalid-config
         - not-enough-brokers
+        - archive-not-ready
+        - archive-in-use
         - no-leader
         - no-quorum
         - partition-stopped
@@ -7796,6 +7953,8 @@ paths:
         - upgrade-unfinished
         - invalid-config
         - not-enough-brokers
+        - archive-not-ready
+        - archive-in-use
         - no-leader
         - no-quorum
         - partition-stopped
@@ -8852,6 +9011,8 @@ paths:
         - no-quorum
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"
@@ -9531,6 +9692,8 @@ paths:
         - no-leader
         - no-quorum
         - replica-behind
+        - archive-unavailable
+        - archive-damaged
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"
@@ -9654,6 +9817,106 @@ paths:
                 $ref: "#/components/schemas/Trimmed"
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/files:
+    get:
+      operationId: listFiles
+      tags:
+        - topics
+      summary: List the Parquet files of a topic’s archive
+      description: Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - invalid-cursor
+        - archive-unavailable
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 99999
+            description: List only this partition.
+          required: false
+          description: List only this partition.
+          name: partition
+          in: query
+        - schema:
+            type: boolean
+            description: Download and check each file, and look for unknown ones. It needs `manage` too, and counts as reading the files.
+          required: false
+          description: Download and check each file, and look for unknown ones. It needs `manage` too, and counts as reading the files.
+          name: verify
+          in: query
+      responses:
+        "200":
+          description: A page of the files.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ArchiveFileList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/archive:
+    get:
+      operationId: getArchive
+      tags:
+        - cluster
+      summary: Show the archive, as each broker sees it
+      description: Each broker checks its target, without writing to it. Needs `observe`.
+      x-problems:
+        - no-leader
+        - no-quorum
+      responses:
+        "200":
+          description: The archive.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Archive"
+        default:
+          $ref: "#/components/responses/Problem"
+    patch:
+      operationId: updateArchive
+      tags:
+        - cluster
+      summary: Pause or resume the deletion of archived files
+      description: During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      requestBody:
+        required: true
+        content:
+          application/merge-patch+json:
+            example:
+              deletionsPaused: false
+            schema:
+              $ref: "#/components/schemas/ArchiveChange"
+      responses:
+        "200":
+          description: Changed.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Archive"
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/next:
     post:
       operationId: fetchNext
@@ -9677,6 +9940,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - topic-restoring
         - group-config-differs
         - too-many-groups
@@ -9843,6 +10108,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - topic-restoring
         - group-config-differs
         - too-many-groups
@@ -10094,6 +10361,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - topic-restoring
         - group-config-differs
         - too-many-groups
@@ -10273,6 +10542,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - partition-not-found
         - etag-mismatch
       parameters:
@@ -10319,6 +10590,8 @@ paths:
         - invalid-cursor
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/group-path"
@@ -10440,6 +10713,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - topic-restoring
         - group-config-differs
         - too-many-groups

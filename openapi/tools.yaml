@@ -37,7 +37,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -49,7 +49,6 @@ components:
         - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
-        - 502: `archive-damaged`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -816,6 +815,32 @@ components:
         - lastSlot
         - ballot
         - proposer
+    RepairedFile:
+      type: object
+      properties:
+        wasUnknown:
+          type: boolean
+          description: The file was unknown, and is deleted. Otherwise it is replaced.
+        lostCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offsets that could not be read anywhere, and are now gaps.
+          format: int64
+      required:
+        - wasUnknown
+        - lostCount
+    FileRepair:
+      type: object
+      properties:
+        name:
+          type: string
+          minLength: 1
+          maxLength: 1024
+          description: The `name` of a damaged or unknown file.
+      required:
+        - name
+      additionalProperties: false
     CopyBounds:
       type: object
       properties:
@@ -1967,6 +1992,50 @@ paths:
                 type: string
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/partitions/{partition}/repair:
+    post:
+      operationId: repairFile
+      tags:
+        - tools
+      summary: Give up a damaged or unknown file of the archive
+      description: Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records for good. An intact file is refused. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - archive-unavailable
+        - archive-damaged
+        - not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              name: 0000000000000000-7-5d41402a.parquet
+            schema:
+              $ref: "#/components/schemas/FileRepair"
+      responses:
+        "200":
+          description: Repaired.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RepairedFile"
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/copy/bounds:
     get:
       operationId: getCopyBounds
@@ -2248,6 +2317,8 @@ paths:
         - history-lost
         - replica-behind
         - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - topic-restoring
         - group-config-differs
         - too-many-groups

@@ -2230,6 +2230,76 @@ type ApiKeySpec struct {
 	Name string `json:"name"`
 }
 
+// Archive defines model for Archive.
+type Archive struct {
+	Brokers []BrokerArchive `json:"brokers"`
+
+	// DeletedTopicCount The deleted topics that may still have files.
+	DeletedTopicCount int64 `json:"deletedTopicCount"`
+
+	// DeletionsPaused Whether brokers delete no files.
+	DeletionsPaused bool `json:"deletionsPaused"`
+
+	// InUse Whether any topic, even a deleted one, may have files.
+	InUse bool `json:"inUse"`
+}
+
+// ArchiveChange defines model for ArchiveChange.
+type ArchiveChange struct {
+	// DeletionsPaused Set it to `false` only if no other cluster uses the same files.
+	DeletionsPaused bool `json:"deletionsPaused"`
+}
+
+// ArchiveFile defines model for ArchiveFile.
+type ArchiveFile struct {
+	// Address The full path or S3 URL.
+	Address string `json:"address"`
+
+	// Fault With `verify`: what is wrong with it, such as `is missing`.
+	Fault *string `json:"fault,omitempty"`
+
+	// FirstAppendedAt When its first record was appended. Omitted without records.
+	FirstAppendedAt *time.Time `json:"firstAppendedAt,omitempty"`
+
+	// FirstOffset The start of the file’s range of offsets.
+	FirstOffset int64 `json:"firstOffset"`
+
+	// LastAppendedAt The same for its latest record.
+	LastAppendedAt *time.Time `json:"lastAppendedAt,omitempty"`
+
+	// Name The name within the folder of its partition.
+	Name string `json:"name"`
+
+	// NextOffset The first offset after that range.
+	NextOffset int64 `json:"nextOffset"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// RecordCount The number of records, including trimmed ones.
+	RecordCount int64 `json:"recordCount"`
+
+	// SizeBytes The size of the file.
+	SizeBytes int64 `json:"sizeBytes"`
+
+	// TrimmedBelow Present if the file still holds trimmed records. Leave out those below this offset.
+	TrimmedBelow *int64 `json:"trimmedBelow,omitempty"`
+}
+
+// ArchiveFileList defines model for ArchiveFileList.
+type ArchiveFileList struct {
+	Items []ArchiveFile `json:"items"`
+
+	// Location The topic’s folder, with a folder `partition=N` for each partition. Omitted without a target.
+	Location *string `json:"location,omitempty"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+
+	// UnknownFiles With `verify`: files in those folders that the log does not list, up to 1,000 per partition.
+	UnknownFiles *[]UnknownFile `json:"unknownFiles,omitempty"`
+}
+
 // Batch defines model for Batch.
 type Batch struct {
 	Records []RecordInput `json:"records"`
@@ -2319,6 +2389,21 @@ type BrokerMembership string
 
 // BrokerState `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
 type BrokerState string
+
+// BrokerArchive defines model for BrokerArchive.
+type BrokerArchive struct {
+	// Id The broker’s id.
+	Id string `json:"id"`
+
+	// KeepsVersions Whether the bucket keeps earlier versions, and so erased records. Omitted if unknown.
+	KeepsVersions *bool `json:"keepsVersions,omitempty"`
+
+	// Problem Why it cannot use the archive, or that it does not respond.
+	Problem *string `json:"problem,omitempty"`
+
+	// Target Omitted if the broker has none, or does not respond.
+	Target *string `json:"target,omitempty"`
+}
 
 // BrokerList defines model for BrokerList.
 type BrokerList struct {
@@ -4693,6 +4778,18 @@ type UnfinishedRecordList struct {
 	Total int64 `json:"total"`
 }
 
+// UnknownFile defines model for UnknownFile.
+type UnknownFile struct {
+	// Address The full path or S3 URL.
+	Address string `json:"address"`
+
+	// Name The name within the folder of its partition.
+	Name string `json:"name"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+}
+
 // ValueList defines model for ValueList.
 type ValueList struct {
 	// Cursor After the last page, follow the changes with `from=cursor:…`.
@@ -5178,6 +5275,21 @@ type FollowEventsParamsConsistency string
 
 // FollowEventsParamsRedirect defines parameters for FollowEvents.
 type FollowEventsParamsRedirect string
+
+// ListFilesParams defines parameters for ListFiles.
+type ListFilesParams struct {
+	// Limit The maximum number of items.
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Partition List only this partition.
+	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+
+	// Verify Download and check each file, and look for unknown ones. It needs `manage` too, and counts as reading the files.
+	Verify *bool `form:"verify,omitempty" json:"verify,omitempty"`
+}
 
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
@@ -5839,6 +5951,9 @@ type CreateApiKeyJSONRequestBody = ApiKeySpec
 // UpdateApiKeyApplicationMergePatchPlusJSONRequestBody defines body for UpdateApiKey for application/merge-patch+json ContentType.
 type UpdateApiKeyApplicationMergePatchPlusJSONRequestBody = ApiKeyChange
 
+// UpdateArchiveApplicationMergePatchPlusJSONRequestBody defines body for UpdateArchive for application/merge-patch+json ContentType.
+type UpdateArchiveApplicationMergePatchPlusJSONRequestBody = ArchiveChange
+
 // UpdateClusterApplicationMergePatchPlusJSONRequestBody defines body for UpdateCluster for application/merge-patch+json ContentType.
 type UpdateClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 
@@ -6261,6 +6376,31 @@ type ClientInterface interface {
 	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
 	UpdateApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetArchive Show the archive, as each broker sees it
+	//
+	// Each broker checks its target, without writing to it. Needs `observe`.
+	//
+	// Corresponds with GET /v1/archive (the `GetArchive` operationId).
+	GetArchive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UpdateArchiveWithBody Pause or resume the deletion of archived files
+	//
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+	UpdateArchiveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UpdateArchiveWithApplicationMergePatchPlusJSONBody Pause or resume the deletion of archived files
+	//
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type.
+	//
+	// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+	UpdateArchiveWithApplicationMergePatchPlusJSONBody(ctx context.Context, body UpdateArchiveApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListBrokers List the brokers
 	//
 	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -6608,6 +6748,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListFiles List the Parquet files of a topic’s archive
+	//
+	// Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/files (the `ListFiles` operationId).
+	ListFiles(ctx context.Context, topic TopicPath, params *ListFilesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteGroup Delete a consumer group and its positions
 	//
@@ -7213,6 +7360,61 @@ func (c *Client) UpdateApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, pa
 // Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
 func (c *Client) UpdateApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUpdateApiKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, apiKey, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetArchive Show the archive, as each broker sees it
+//
+// Each broker checks its target, without writing to it. Needs `observe`.
+//
+// Corresponds with GET /v1/archive (the `GetArchive` operationId).
+func (c *Client) GetArchive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetArchiveRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UpdateArchiveWithBody Pause or resume the deletion of archived files
+//
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+func (c *Client) UpdateArchiveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateArchiveRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UpdateArchiveWithApplicationMergePatchPlusJSONBody Pause or resume the deletion of archived files
+//
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type.
+//
+// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+func (c *Client) UpdateArchiveWithApplicationMergePatchPlusJSONBody(ctx context.Context, body UpdateArchiveApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateArchiveRequestWithApplicationMergePatchPlusJSONBody(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8001,6 +8203,23 @@ func (c *Client) EraseRecords(ctx context.Context, topic TopicPath, body EraseRe
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFollowEventsRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListFiles List the Parquet files of a topic’s archive
+//
+// Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/files (the `ListFiles` operationId).
+func (c *Client) ListFiles(ctx context.Context, topic TopicPath, params *ListFilesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListFilesRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9344,6 +9563,73 @@ func NewUpdateApiKeyRequestWithBody(server string, apiKey ApiKeyPath, params *Up
 		}
 
 	}
+
+	return req, nil
+}
+
+// NewGetArchiveRequest constructs an http.Request for the GetArchive method
+func NewGetArchiveRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/archive")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewUpdateArchiveRequestWithApplicationMergePatchPlusJSONBody calls the generic UpdateArchive builder with application/merge-patch+json body
+func NewUpdateArchiveRequestWithApplicationMergePatchPlusJSONBody(server string, body UpdateArchiveApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUpdateArchiveRequestWithBody(server, "application/merge-patch+json", bodyReader)
+}
+
+// NewUpdateArchiveRequestWithBody constructs an http.Request for the UpdateArchive method, with any body, and a specified content type
+func NewUpdateArchiveRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/archive")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -11158,6 +11444,103 @@ func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEvents
 			req.Header.Set("last-event-id", headerParam1)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewListFilesRequest constructs an http.Request for the ListFiles method
+func NewListFilesRequest(server string, topic TopicPath, params *ListFilesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/files", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partition != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Verify != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "verify", *params.Verify, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -15387,6 +15770,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
 	UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, body UpdateApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error)
 
+	// GetArchiveWithResponse Show the archive, as each broker sees it
+	//
+	// Each broker checks its target, without writing to it. Needs `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/archive (the `GetArchive` operationId).
+	GetArchiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetArchiveResponse, error)
+
+	// UpdateArchiveWithBodyWithResponse Pause or resume the deletion of archived files
+	//
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+	UpdateArchiveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateArchiveResponse, error)
+
+	// UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume the deletion of archived files
+	//
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+	UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body UpdateArchiveApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateArchiveResponse, error)
+
 	// ListBrokersWithResponse List the brokers
 	//
 	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -15782,6 +16192,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEventsWithResponse(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error)
+
+	// ListFilesWithResponse List the Parquet files of a topic’s archive
+	//
+	// Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/files (the `ListFiles` operationId).
+	ListFilesWithResponse(ctx context.Context, topic TopicPath, params *ListFilesParams, reqEditors ...RequestEditorFn) (*ListFilesResponse, error)
 
 	// DeleteGroupWithResponse Delete a consumer group and its positions
 	//
@@ -16579,6 +16998,102 @@ func (r UpdateApiKeyResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UpdateApiKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetArchiveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Archive
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetArchiveResponse) GetJSON200() *Archive {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetArchiveResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetArchiveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetArchiveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetArchiveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetArchiveResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type UpdateArchiveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Archive
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UpdateArchiveResponse) GetJSON200() *Archive {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UpdateArchiveResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UpdateArchiveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UpdateArchiveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UpdateArchiveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UpdateArchiveResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -18312,6 +18827,54 @@ func (r FollowEventsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r FollowEventsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListFilesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ArchiveFileList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListFilesResponse) GetJSON200() *ArchiveFileList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListFilesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListFilesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListFilesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListFilesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListFilesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20816,6 +21379,51 @@ func (c *ClientWithResponses) UpdateApiKeyWithApplicationMergePatchPlusJSONBodyW
 	return ParseUpdateApiKeyResponse(rsp)
 }
 
+// GetArchiveWithResponse Show the archive, as each broker sees it
+//
+// Each broker checks its target, without writing to it. Needs `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/archive (the `GetArchive` operationId).
+func (c *ClientWithResponses) GetArchiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetArchiveResponse, error) {
+	rsp, err := c.GetArchive(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetArchiveResponse(rsp)
+}
+
+// UpdateArchiveWithBodyWithResponse Pause or resume the deletion of archived files
+//
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+func (c *ClientWithResponses) UpdateArchiveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateArchiveResponse, error) {
+	rsp, err := c.UpdateArchiveWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUpdateArchiveResponse(rsp)
+}
+
+// UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume the deletion of archived files
+//
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/archive (the `UpdateArchive` operationId).
+func (c *ClientWithResponses) UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body UpdateArchiveApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateArchiveResponse, error) {
+	rsp, err := c.UpdateArchiveWithApplicationMergePatchPlusJSONBody(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUpdateArchiveResponse(rsp)
+}
+
 // ListBrokersWithResponse List the brokers
 //
 // Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -21474,6 +22082,21 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 		return nil, err
 	}
 	return ParseFollowEventsResponse(rsp)
+}
+
+// ListFilesWithResponse List the Parquet files of a topic’s archive
+//
+// Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/files (the `ListFiles` operationId).
+func (c *ClientWithResponses) ListFilesWithResponse(ctx context.Context, topic TopicPath, params *ListFilesParams, reqEditors ...RequestEditorFn) (*ListFilesResponse, error) {
+	rsp, err := c.ListFiles(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListFilesResponse(rsp)
 }
 
 // DeleteGroupWithResponse Delete a consumer group and its positions
@@ -22575,6 +23198,72 @@ func ParseUpdateApiKeyResponse(rsp *http.Response) (*UpdateApiKeyResponse, error
 			headers.ETag = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetArchiveResponse parses an HTTP response from a GetArchiveWithResponse call
+func ParseGetArchiveResponse(rsp *http.Response) (*GetArchiveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetArchiveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Archive
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseUpdateArchiveResponse parses an HTTP response from a UpdateArchiveWithResponse call
+func ParseUpdateArchiveResponse(rsp *http.Response) (*UpdateArchiveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UpdateArchiveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Archive
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil
@@ -23930,6 +24619,39 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 			headers.Location = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListFilesResponse parses an HTTP response from a ListFilesWithResponse call
+func ParseListFilesResponse(rsp *http.Response) (*ListFilesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListFilesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ArchiveFileList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

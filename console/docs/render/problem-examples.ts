@@ -212,5 +212,27 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     "'shop' has reached its limit of 100 requests per second.",
     { limit: 'requestsPerSecond', retryAfterMs: 10 },
   ],
+  'archive-not-ready': [
+    `-X PATCH -d '{"config":{"archive":true}}'`,
+    ORDERS,
+    'Broker 2 has no archive target.',
+  ],
+  'archive-in-use': [
+    `-X PATCH -d '{"config":{"archive":false}}'`,
+    ORDERS,
+    "Topic 'orders' has records in the archive.",
+  ],
+  'archive-unavailable': [
+    '',
+    `${PAGE}?from=0`,
+    'The archive has not returned the records within 3500 ms.',
+    { retryAfterMs: 1_000 },
+  ],
+  'archive-damaged': [
+    '',
+    `${PAGE}?from=0`,
+    'The archived file 0000000000000000-7-5d41402a.parquet, with the offsets 0 to 1199, is missing.',
+    { nextOffset: 1_200 },
+  ],
   'invalid-delivery': ['-X POST', `${GROUP}/next?done=17`, "'17' is not a delivery of the group 'mailer'."],
 }

@@ -82,8 +82,9 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'replica-damaged': 503,
   'archive-not-ready': 409,
   'archive-in-use': 409,
+  // Clients and proxies would retry a 5xx forever, and a reader may take a 410 for a trim and skip the records.
+  'archive-damaged': 409,
   'archive-unavailable': 503,
-  'archive-damaged': 502,
   'partition-stopped': 503,
   'transactions-disabled': 409,
   'transaction-busy': 503,

@@ -32,6 +32,8 @@ const REFUSED: Readonly<Record<string, number>> = {
   removeGroupMember: 404,
   // The topic of the examples is not internal.
   resetPartition: 400,
+  // The topic of the examples has no archive.
+  repairFile: 404,
   // No transaction is open.
   abortTransaction: 404,
 }

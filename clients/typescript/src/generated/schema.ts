@@ -484,6 +484,50 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the Parquet files of a topic’s archive
+         * @description Sorted by partition and offset. The files have each archived record once, which a listing of their folder does not promise. A page can be short or empty although more follow. Needs `read:{topic}`.
+         */
+        get: operations["listFiles"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/archive": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the archive, as each broker sees it
+         * @description Each broker checks its target, without writing to it. Needs `observe`.
+         */
+        get: operations["getArchive"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /**
+         * Pause or resume the deletion of archived files
+         * @description During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+         */
+        patch: operations["updateArchive"];
+        trace?: never;
+    };
     "/v1/topics/{topic}/groups/{group}/next": {
         parameters: {
             query?: never;
@@ -3828,6 +3872,105 @@ export interface components {
              */
             beforeOffset: number;
         };
+        ArchiveFileList: {
+            items: components["schemas"]["ArchiveFile"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+            /** @description The topic’s folder, with a folder `partition=N` for each partition. Omitted without a target. */
+            location?: string;
+            /** @description With `verify`: files in those folders that the log does not list, up to 1,000 per partition. */
+            unknownFiles?: components["schemas"]["UnknownFile"][];
+        };
+        ArchiveFile: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /** @description The name within the folder of its partition. */
+            name: string;
+            /** @description The full path or S3 URL. */
+            address: string;
+            /**
+             * Format: int64
+             * @description The start of the file’s range of offsets.
+             */
+            firstOffset: number;
+            /**
+             * Format: int64
+             * @description The first offset after that range.
+             */
+            nextOffset: number;
+            /**
+             * Format: int64
+             * @description Present if the file still holds trimmed records. Leave out those below this offset.
+             */
+            trimmedBelow?: number;
+            /**
+             * Format: int64
+             * @description The number of records, including trimmed ones.
+             */
+            recordCount: number;
+            /**
+             * Format: int64
+             * @description The size of the file.
+             */
+            sizeBytes: number;
+            /**
+             * Format: date-time
+             * @description When its first record was appended. Omitted without records.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            firstAppendedAt?: string;
+            /**
+             * Format: date-time
+             * @description The same for its latest record.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            lastAppendedAt?: string;
+            /** @description With `verify`: what is wrong with it, such as `is missing`. */
+            fault?: string;
+        };
+        UnknownFile: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /** @description The name within the folder of its partition. */
+            name: string;
+            /** @description The full path or S3 URL. */
+            address: string;
+        };
+        Archive: {
+            /** @description Whether any topic, even a deleted one, may have files. */
+            inUse: boolean;
+            /** @description Whether brokers delete no files. */
+            deletionsPaused: boolean;
+            /**
+             * Format: int64
+             * @description The deleted topics that may still have files.
+             */
+            deletedTopicCount: number;
+            brokers: components["schemas"]["BrokerArchive"][];
+        };
+        BrokerArchive: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            /** @description Omitted if the broker has none, or does not respond. */
+            target?: string;
+            /** @description Why it cannot use the archive, or that it does not respond. */
+            problem?: string;
+            /** @description Whether the bucket keeps earlier versions, and so erased records. Omitted if unknown. */
+            keepsVersions?: boolean;
+        };
+        ArchiveChange: {
+            /** @description Set it to `false` only if no other cluster uses the same files. */
+            deletionsPaused: boolean;
+        };
         Fetched: {
             /** @description An opaque token for records that were leased together. At most 200 characters. */
             delivery?: string;
@@ -5595,7 +5738,7 @@ export interface components {
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+         *     - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
          *     - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -5607,7 +5750,6 @@ export interface components {
          *     - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
-         *     - 502: `archive-damaged`
          *     - 504: `outcome-unknown`, `replica-behind`
          *     - 507: `topic-full`, `disk-full`
          */
@@ -5627,18 +5769,18 @@ export interface components {
         "redirect-query": "true" | "false";
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
+        /** @description The `nextPageToken` of the previous page. */
+        "pageToken-query": string;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
         "read-after-header": string;
-        /** @description The `nextPageToken` of the previous page. */
-        "pageToken-query": string;
+        /** @description The maximum number of items. */
+        "limit-query": number;
         /** @description `*`: only create, and never change what exists. */
         "if-none-match-header": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
-        /** @description The maximum number of items. */
-        "limit-query": number;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
         /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
@@ -7331,6 +7473,90 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Trimmed"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listFiles: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: components["parameters"]["limit-query"];
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+                /** @description List only this partition. */
+                partition?: number;
+                /** @description Download and check each file, and look for unknown ones. It needs `manage` too, and counts as reading the files. */
+                verify?: boolean;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of the files. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ArchiveFileList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getArchive: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The archive. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Archive"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    updateArchive: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "deletionsPaused": false
+                 *     }
+                 */
+                "application/merge-patch+json": components["schemas"]["ArchiveChange"];
+            };
+        };
+        responses: {
+            /** @description Changed. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Archive"];
                 };
             };
             default: components["responses"]["Problem"];

@@ -64,6 +64,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/partitions/{partition}/repair": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Give up a damaged or unknown file of the archive
+         * @description Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records for good. An intact file is refused. Needs `manage:{topic}`.
+         */
+        post: operations["repairFile"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/partitions/{partition}/copy/bounds": {
         parameters: {
             query?: never;
@@ -892,6 +912,19 @@ export interface components {
              */
             proposer: string;
         };
+        RepairedFile: {
+            /** @description The file was unknown, and is deleted. Otherwise it is replaced. */
+            wasUnknown: boolean;
+            /**
+             * Format: int64
+             * @description The offsets that could not be read anywhere, and are now gaps.
+             */
+            lostCount: number;
+        };
+        FileRepair: {
+            /** @description The `name` of a damaged or unknown file. */
+            name: string;
+        };
         CopyBounds: {
             /**
              * Format: int64
@@ -1483,7 +1516,7 @@ export interface components {
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `archive-not-ready`, `archive-in-use`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+         *     - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
          *     - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -1495,7 +1528,6 @@ export interface components {
          *     - 503: `archive-unavailable`, `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
-         *     - 502: `archive-damaged`
          *     - 504: `outcome-unknown`, `replica-behind`
          *     - 507: `topic-full`, `disk-full`
          */
@@ -1612,6 +1644,41 @@ export interface operations {
                 };
                 content: {
                     "text/event-stream": string;
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    repairFile: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "0000000000000000-7-5d41402a.parquet"
+                 *     }
+                 */
+                "application/json": components["schemas"]["FileRepair"];
+            };
+        };
+        responses: {
+            /** @description Repaired. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RepairedFile"];
                 };
             };
             default: components["responses"]["Problem"];

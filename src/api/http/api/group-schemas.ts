@@ -7,7 +7,7 @@ import type { RecordId } from '../../../services/groups/port/status.ts'
 import { DELAY_MS_MAX, RELEASE_DELAY_MS } from '../../service/groups/deliveries.ts'
 import { MEMBER_NAME } from '../../service/groups/lookup.ts'
 import { topicParams } from './parameters.ts'
-import { TOPIC_MISSING, UNREACHABLE } from './responses.ts'
+import { ARCHIVE_CODES, TOPIC_MISSING, UNREACHABLE } from './responses.ts'
 import { bounded, count, partitionNumber } from './schemas.ts'
 
 // The consumer group schemas that HTTP and WebSocket share.
@@ -130,6 +130,7 @@ export const POSITION_CODES = [
   'history-lost',
   'replica-behind',
   'replica-damaged',
+  ...ARCHIVE_CODES,
 ] as const
 
 export const CREATE_CODES = [

@@ -6,6 +6,7 @@ import { jsonResponse, textResponse } from '../api/responses.ts'
 import { asyncapiDocument } from '../docs/asyncapi.ts'
 import { openapiDocument, toYaml } from '../docs/document.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
+import { ARCHIVE_ENDPOINTS } from './archive.ts'
 import { BROKER_ENDPOINTS } from './brokers.ts'
 import { CLUSTER_ENDPOINTS } from './cluster.ts'
 import { CONSOLE_ENDPOINTS } from './console.ts'
@@ -57,6 +58,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...STREAM_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
+  ...ARCHIVE_ENDPOINTS,
   ...RECORD_COPY_ENDPOINTS,
   TRANSACTION_CUT_ENDPOINT,
   ...WORKER_ENDPOINTS,

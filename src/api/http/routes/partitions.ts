@@ -13,6 +13,7 @@ import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, lookupConsistency, partitionParams, redirect, ticket } from '../api/parameters.ts'
 import {
+  ARCHIVE_CODES,
   INVALID_BODY,
   json,
   jsonResponse,
@@ -155,6 +156,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         'no-leader',
         'no-quorum',
         'replica-behind',
+        ...ARCHIVE_CODES,
       ],
     },
     handle: async (c) => {

@@ -35,6 +35,7 @@ import {
   until,
 } from '../api/parameters.ts'
 import {
+  ARCHIVE_CODES,
   jsonResponse,
   PARTITION_MISSING,
   READ_CODES,
@@ -226,6 +227,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
         'no-quorum',
         'replica-behind',
         'replica-damaged',
+        ...ARCHIVE_CODES,
       ],
     },
     handle: async ({ env: exchange, req }) => {

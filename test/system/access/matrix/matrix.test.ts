@@ -51,6 +51,7 @@ function frameRow(name: string, frame: object): Row {
 const example = (type: string) => messages[type]!.examples[0]!.payload
 const ROWS: readonly Row[] = [
   ...ENDPOINTS.map(({ route }) => operationRow(route.operationId, route.method, route.path)),
+  operationRow('listFiles with verify', 'get', '/v1/topics/{topic}/files?verify=true'),
   operationRow('listGroups with topic', 'get', '/v1/groups?topic={topic}'),
   operationRow('listWebhooks with topic', 'get', '/v1/webhooks?topic={topic}'),
   operationRow('subscribeTopic with group', 'get', '/v1/topics/{topic}/subscribe?group={group}'),

@@ -27,7 +27,7 @@ import {
   recordIdsSchema,
 } from '../../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../../api/paging.ts'
-import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
+import { ARCHIVE_CODES, INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../../api/schemas.ts'
 import { recordJson, withMembers } from '../../records/record-json.ts'
 import type { Exchange } from '../../server/context.ts'
@@ -77,7 +77,13 @@ const listResponses = {
       .openapi('UnfinishedRecordList'),
   ),
 }
-const LIST_CODES = [...GROUP_CODES, 'invalid-cursor', 'replica-behind', 'replica-damaged'] as const
+const LIST_CODES = [
+  ...GROUP_CODES,
+  'invalid-cursor',
+  'replica-behind',
+  'replica-damaged',
+  ...ARCHIVE_CODES,
+] as const
 
 const errorListSchema = z
   .object({
