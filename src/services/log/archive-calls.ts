@@ -57,7 +57,8 @@ async function pageOf(
 ): Promise<FilePage> {
   await partition.replica.readBarrier()
   const { archivedBlocks, archiver, logStart } = partition
-  const bounds = { logStart, archivedBelow: archivedBlocks.archivedBelow(logStart) }
+  const localFrom = archiver?.status.localFrom ?? logStart
+  const bounds = { logStart, localFrom, archivedBelow: archivedBlocks.archivedBelow(logStart) }
   const upkeep = query.verifies === true ? archiver?.upkeep : undefined
   const first = archivedBlocks.indexAt(query.from)
   const blocks = archivedBlocks.list.slice(first, first + query.limit + 1)

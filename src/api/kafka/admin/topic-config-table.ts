@@ -78,6 +78,18 @@ function limit(field: 'retentionMs' | 'retentionBytes'): TopicConfigRow {
   }
 }
 
+/** Defines a limit for the disks of a tiered topic. Kafka writes the default as −2, and "no limit" as −1. */
+function localLimit(field: 'localRetentionMs' | 'localRetentionBytes'): TopicConfigRow {
+  const bounds = TOPIC_SETTINGS[field]
+  return {
+    kind: long(-2),
+    field,
+    read: ({ config }) => String(config[field] === bounds.max ? -1 : (config[field] ?? -2)),
+    write: (value) =>
+      Number(value) === -2 ? null : Number(value) === -1 ? bounds.max : within(Number(value), bounds),
+  }
+}
+
 function duration(field: 'compactAfterMs' | 'tombstoneMs'): TopicConfigRow {
   return {
     kind: long(0),
@@ -92,6 +104,14 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
   Object.entries<TopicConfigRow>({
     'retention.ms': limit('retentionMs'),
     'retention.bytes': limit('retentionBytes'),
+    'remote.storage.enable': {
+      kind: flag,
+      field: 'archive',
+      read: ({ config }) => String(config.archive),
+      write: (value) => value === 'true',
+    },
+    'local.retention.ms': localLimit('localRetentionMs'),
+    'local.retention.bytes': localLimit('localRetentionBytes'),
     'delete.retention.ms': duration('tombstoneMs'),
     'min.compaction.lag.ms': duration('compactAfterMs'),
     'max.compaction.lag.ms': {
@@ -158,19 +178,12 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
     'follower.replication.throttled.replicas': ignored(replicaList, ''),
     'index.interval.bytes': ignored(int(0), 4_096),
     'leader.replication.throttled.replicas': ignored(replicaList, ''),
-    'local.retention.bytes': ignored(long(-2), -2),
-    'local.retention.ms': ignored(long(-2), -2),
     'min.cleanable.dirty.ratio': ignored(ratio, 0.5),
     preallocate: ignored(flag, 'false'),
     'remote.copy.lag.bytes': ignored(long(-1), -1),
     'remote.copy.lag.ms': ignored(long(-1), 0),
     'remote.log.copy.disable': ignored(flag, 'false'),
     'remote.log.delete.on.disable': ignored(flag, 'false'),
-    // Refuse `true`: its owner would rely on `local.retention.*` to keep the disks from filling.
-    'remote.storage.enable': ignored(
-      { ...enumConfig('boolean', 'false'), allowed: 'false, because Synod has no tiered storage' },
-      'false',
-    ),
     'segment.bytes': ignored(int(14), 1_073_741_824),
     'segment.index.bytes': ignored(int(4), 10_485_760),
     'segment.jitter.ms': ignored(long(0), 0),

@@ -1,7 +1,7 @@
 import type { Topic } from '../../../base/topic.ts'
 import { AdminRequest } from '../../service/administration.ts'
 import type { Caller } from '../../service/caller.ts'
-import { lookUpBound, lookUpTimestamp } from '../../service/read/offset-lookup.ts'
+import { lookUpBound, lookUpTiers, lookUpTimestamp } from '../../service/read/offset-lookup.ts'
 import { kafkaApi } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { READ_UNCOMMITTED } from './fetch.ts'
@@ -63,9 +63,16 @@ async function listOffset(
       ? {}
       : { offset: record.offset, timestamp: record.timestampMs, ...RECORDS_EPOCH }
   }
-  if (timestamp === ASKS_FOR.latestTiered || timestamp === ASKS_FOR.pendingUpload) return {}
   if (timestamp < ASKS_FOR.pendingUpload)
     throw new KafkaError('UNSUPPORTED_VERSION', `The timestamp ${timestamp} has no meaning.`)
+  if (timestamp <= ASKS_FOR.earliestLocal) {
+    const tiers = await lookUpTiers(caller, topic, partition)
+    if (timestamp !== ASKS_FOR.earliestLocal)
+      return tiers === undefined
+        ? {}
+        : { offset: tiers.archivedBelow - Number(timestamp === ASKS_FOR.latestTiered), ...RECORDS_EPOCH }
+    if (tiers !== undefined) return { offset: tiers.localFrom, ...RECORDS_EPOCH }
+  }
   const kind = timestamp !== ASKS_FOR.latest ? 'earliest' : isUncommitted ? 'end' : 'latest'
   return { offset: await lookUpBound(caller, topic, partition, kind), ...RECORDS_EPOCH }
 }

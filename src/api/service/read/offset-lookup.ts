@@ -18,6 +18,19 @@ export async function lookUpBound(
   return caller.log.resolve(topic, partition, { kind }, CONFIRMED)
 }
 
+/** Where the disks begin, and where the archive ends. Undefined if the partition has no archived records. */
+export async function lookUpTiers(
+  caller: Caller,
+  topic: Topic,
+  partition: number,
+): Promise<{ readonly localFrom: number; readonly archivedBelow: number } | undefined> {
+  caller.authorize({ rule: 'see-topic', topic: topic.name })
+  if (!topic.config.archive) return undefined
+  const ref = { topic, partition, holder: caller.meter.holder }
+  const page = await caller.ports.archive.files(ref, { from: 0, limit: 1 })
+  return page.files.length === 0 ? undefined : page
+}
+
 /** The record that a search by producers' timestamps finds, if any. */
 export async function lookUpTimestamp(
   caller: Caller,

@@ -61,6 +61,8 @@ export interface FilePage {
   readonly next: number | undefined
   /** The first file may still hold records below this offset, which are trimmed. */
   readonly logStart: number
+  /** The records below this offset are only in the archive. */
+  readonly localFrom: number
   /** All records below this offset are archived. */
   readonly archivedBelow: number
   /** With `verifies`, on the last page: up to 1,000 files in the partition's folder that its log does not know. */
