@@ -9,6 +9,8 @@ export interface TestClusterOptions {
   readonly brokers?: number | undefined
   /** The path of a synod.yaml. The cluster starts with what it declares. */
   readonly apply?: string | undefined
+  /** A folder or `s3://bucket/prefix` for topics with `archive`. Default: `archive` in the cluster's folder. */
+  readonly archiveTarget?: string | undefined
 }
 
 /** A broker keeps its addresses when it restarts. */
@@ -45,7 +47,15 @@ export interface TestCluster {
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   if (typeof options !== 'object') throw new TypeError('startCluster takes options, such as { brokers: 1 }.')
   const apply = options.apply === undefined ? [] : ['--apply', options.apply]
-  const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(options.brokers ?? 3), ...apply])
+  const archive = options.archiveTarget === undefined ? [] : ['--archive-target', options.archiveTarget]
+  const dev = new DevProcess([
+    'dev',
+    '--for-tests',
+    '--brokers',
+    String(options.brokers ?? 3),
+    ...apply,
+    ...archive,
+  ])
   const { brokers, folder, apiKeys } = await dev.ask<Pick<TestCluster, 'brokers' | 'folder' | 'apiKeys'>>()
   return {
     brokers,

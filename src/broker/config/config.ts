@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { totalmem } from 'node:os'
+import { resolve, sep } from 'node:path'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
 import { isJsonObject } from '../../base/json.ts'
@@ -20,6 +21,8 @@ import { newTopicConfig } from '../../api/kafka/admin/topic-config.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { LevelRange } from '../../base/feature-level.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
+import { openObjectStore } from '../../base/object-store/open-store.ts'
+import { StoreError } from '../../base/object-store/store.ts'
 import { isLoopback } from '../../base/loopback.ts'
 
 /** Settings that are parsed or derived after validation. */
@@ -171,6 +174,23 @@ function checkTopicDefaults(defaults: string, report: (problem: string) => void)
   }
 }
 
+/** Returns the target with an absolute path, because users get the addresses of its files. */
+function checkedArchiveTarget(target: string, dataFolder: string, report: (problem: string) => void): string {
+  try {
+    openObjectStore(target)
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error
+    report(`archive.target is not valid. ${error.message} ${error.hint ?? ''}`.trimEnd())
+    return target
+  }
+  if (target.startsWith('s3://')) return target
+  if ((resolve(target) + sep).startsWith(resolve(dataFolder) + sep))
+    report(
+      `archive.target ${target} is inside dataFolder, so replacing this broker would delete the only copy of old records: choose a folder outside it.`,
+    )
+  return resolve(target)
+}
+
 /** Checks the rules that involve several settings. */
 function check(settings: ValidSettings, warnings: readonly string[]): BrokerConfig {
   const problems: string[] = []
@@ -223,6 +243,9 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   checkPortsDiffer(settings, report)
   checkKafka(settings, report)
   checkTopicDefaults(settings.kafka.topicDefaults, report)
+  const { target } = settings.archive
+  const archive =
+    target === undefined ? {} : { target: checkedArchiveTarget(target, settings.dataFolder, report) }
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
     report(
       `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,
@@ -238,6 +261,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
     ...rest,
     brokerId: id,
     seeds,
+    archive,
     clusterSecrets: secrets,
     memory: memoryShares(memoryBytes ?? MEMORY_BYTES_MIN),
     publicUrl: settings.publicUrl?.replace(/\/+$/, ''),

@@ -8,6 +8,7 @@ import { isCompacted, leaderDomainsOf } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
+import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
@@ -35,6 +36,8 @@ export interface RestoreSpec {
   readonly retention?: 'keep' | 'off' | undefined
   /** False skips the schedules. */
   readonly schedules?: boolean | undefined
+  /** False turns the archive of the topics off. */
+  readonly archive?: boolean | undefined
 }
 
 export interface PlannedTopic {
@@ -109,6 +112,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
           ? Math.min(minInSync, replicationFactor)
           : null,
       retentionMs: spec.retention === 'off' ? null : retentionMs,
+      archive: topic.config.archive && spec.archive !== false,
       leaderDomains: leaderDomainsOf(topic.config).filter(isDomain).join() || null,
     }
     const [state, error] = [states[index]!, errors[index]]
@@ -126,6 +130,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
       state,
     }
   })
+  await checkArchive(job, topics)
   warnOfDifferences(job, topics, backup, spec)
   return { options, until, topics }
 }
@@ -255,6 +260,26 @@ function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, s
   )
 }
 
+/** Fails if topics need an archive that the cluster cannot give them. Once it has one, its brokers have proven that they share a target. */
+async function checkArchive({ cluster }: BackupJob, topics: readonly PlannedTopic[]): Promise<void> {
+  const needy = topics.filter(({ config, state, error }) => config.archive && state === 'missing' && !error)
+  if (needy.length === 0) return
+  // A caller without the grant `observe` learns it when the topic is refused.
+  const archive = await dataOf(cluster.api.GET('/v1/archive')).catch((error: unknown) => {
+    if (!isProblemWith(error, 'forbidden')) throw error
+  })
+  const lacking = archive?.brokers.find(({ target }) => target === undefined)
+  if (archive?.inUse === true || lacking === undefined) return
+  const reason = lacking.problem === undefined ? 'has no archive target' : 'does not respond'
+  throw new CommandError(
+    EXIT.refused,
+    `Broker ${lacking.id} ${reason}, but ${namesText(needy.map(({ name }) => name))} had an archive. Nothing was restored.`,
+    {
+      hint: 'Start all brokers with the same --archive-target. Or add --no-archive, if all records fit on their disks.',
+    },
+  )
+}
+
 function warnOfDifferences(
   { reporter }: BackupJob,
   topics: readonly PlannedTopic[],
@@ -277,6 +302,11 @@ function warnOfDifferences(
   warn(
     ({ saved, config }) => config.leaderDomains !== saved.config.leaderDomains,
     (names) => `leaderDomains of ${names} loses the failure domains that this cluster does not have.`,
+  )
+  warn(
+    ({ saved, config }) => config.archive !== saved.config.archive && config.retentionBytes !== null,
+    (names) =>
+      `Without an archive, retentionBytes of ${names} counts the larger size on disk, and may delete restored records.`,
   )
   warn(
     ({ saved }) => saved.config.origin !== null,

@@ -57,6 +57,10 @@ export function addDev(program: Command, output: Output): void {
     .option('--allowed-origins <list>', 'browser origins to allow in addition to localhost')
     .option('--any-origin-topics <list>', 'topics that every web page may write and read', 'demo')
     .option('--webhooks-allow <list>', 'internal networks that webhooks may call in addition to localhost')
+    .option(
+      '--archive-target <target>',
+      'folder or s3://bucket/prefix for archived records (default: archive in --data)',
+    )
     .option('--apply <file>', 'topics, groups and more to set up at each start, as with `synod apply`')
     .option('--json', 'print JSON lines')
     .option('--no-restart', 'do not restart brokers that exit')

@@ -1,6 +1,7 @@
 // These commands need no large library, so they load together. Loading each one separately would add many files to the package.
 export { addKey, addToken } from './access/key.ts'
 export { addWhoami } from './access/whoami.ts'
+export { addArchive } from './archive.ts'
 export { addBackup } from './backup/backup.ts'
 export { addBroker } from './broker.ts'
 export { addCluster } from './cluster.ts'

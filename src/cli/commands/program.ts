@@ -41,6 +41,10 @@ const COMMANDS: Readonly<
     summary: 'back up a running cluster to a folder or to S3, and restore it',
     load: async () => (await light()).addBackup,
   },
+  archive: {
+    summary: 'show the archive, and pause or resume its deletions',
+    load: async () => (await light()).addArchive,
+  },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
     load: async () => (await light()).addPartition,

@@ -19,6 +19,7 @@ import {
   unconfirmedErasure,
   unconfirmedTopicDeletion,
 } from '../client/deletions.ts'
+import { addTopicFiles } from './archive.ts'
 import { waitFor } from './operation.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
@@ -94,6 +95,7 @@ export function addTopic(program: Command, output: Output): void {
     .option('--no-wait', 'only start the operation')
     .option('--yes', 'confirm the erasure')
     .action((name: string, keys: string[], options: EraseOptions) => erase(name, keys, options, output))
+  addTopicFiles(topic, output)
   addExport(topic, output)
   addImport(topic, output)
   withClientOptions(

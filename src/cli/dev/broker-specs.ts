@@ -24,13 +24,14 @@ export interface BrokerOptions {
   readonly allowedOrigins?: string
   readonly anyOriginTopics: string
   readonly webhooksAllow?: string
+  readonly archiveTarget?: string
 }
 
 /** The `synod serve` command of each broker. */
 export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
-  { host, memory, allowedOrigins, anyOriginTopics, webhooksAllow }: BrokerOptions,
+  { host, memory, allowedOrigins, anyOriginTopics, webhooksAllow, archiveTarget }: BrokerOptions,
   restartDelayMs: number | undefined,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
@@ -53,6 +54,7 @@ export function brokerSpecs(
       '--dev-restart': String(restartDelayMs ?? 'never'),
       '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
       '--webhooks-allow': webhooksAllow === undefined ? 'loopback' : `loopback,${webhooksAllow}`,
+      '--archive-target': archiveTarget ?? join(folder, 'archive'),
       '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),
       ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),

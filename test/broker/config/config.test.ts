@@ -217,6 +217,18 @@ describe('values', () => {
 })
 
 describe('settings that must fit together', () => {
+  test('makes the archive target absolute, and refuses a malformed one or one inside the data folder', () => {
+    const given = (target: string) => ({
+      flags: { brokerId: '1', dataFolder: 'data', 'archive.target': target },
+    })
+    assert.equal(load(given('data-archive/')).config.archive.target, join(process.cwd(), 'data-archive'))
+    assert.equal(load(given('s3://bucket/a')).config.archive.target, 's3://bucket/a')
+    for (const target of ['s3://', 's3:/bucket', 'gs://bucket'])
+      assert.match(problems(given(target)).join(), /^archive.target is not valid.*s3:\/\/bucket\/prefix/)
+    for (const target of ['data', './data/archive'])
+      assert.match(problems(given(target)).join(), /is inside dataFolder/)
+  })
+
   test('refuses a public address off this machine without a secret for the first key', () => {
     const flags = { brokerId: '1', 'public.host': '10.0.0.1', insecurePlaintext: true }
     assert.match(

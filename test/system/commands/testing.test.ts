@@ -76,7 +76,9 @@ test('a wrong call says what is wrong, and the cluster goes on, also once it ask
   await assert.rejects(cluster.kill(undefined as never), /Give the id of a broker/)
   await assert.rejects(cluster.leaderOf('orders', NaN), /number of a partition/)
   await assert.rejects(cluster.leaderOf('orders'), /no topic 'orders'/)
-  await createSynodClient(cluster.urls).createTopic('orders', { partitions: 2 })
+  // An archive needs no setup.
+  await createSynodClient(cluster.urls).createTopic('orders', { partitions: 2, config: { archive: true } })
+  assert.ok(existsSync(`${cluster.folder}/archive`))
   await assert.rejects(cluster.leaderOf('orders', 2), /has no partition 2/)
   const key = await call(cluster.urls[0]!, '/v1/api-keys', json('POST', { name: 'test', grants: ['admin'] }))
   assert.equal(key.status, 201)

@@ -109,6 +109,7 @@ export function addBackup(program: Command, output: Output): void {
         ]),
       )
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
+      .option('--no-archive', 'turn the archive of the topics off, and keep all their records on the disks')
       .option('--dry-run', 'show what would be restored, and change nothing'),
   )
     .addOption(retryForOption())

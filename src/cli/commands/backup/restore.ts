@@ -21,7 +21,7 @@ import {
   type RestoreOutcome,
 } from '../../backup/restore.ts'
 import { dataOf } from '../../client/cluster-client.ts'
-import { isWorthRetrying } from '../../client/errors.ts'
+import { isProblemWith, isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { namesText } from '../../process/text.ts'
@@ -120,10 +120,12 @@ function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: R
   })
   const errors = failed.map(({ error }) => error)
   const hints = new Set(errors.flatMap(({ hint }) => hint ?? []))
+  if (errors.some((error) => isProblemWith(error, 'archive-not-ready')))
+    hints.add('To keep all records on the disks instead, add --no-archive.')
   const takenCount = plan.topics.filter(({ state }) => state === 'taken').length
   if (options.dryRun !== true && failed.length > takenCount)
     hints.add(
-      `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}`,
+      `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}${options.archive === false ? ' --no-archive' : ''}`,
     )
   const cause = errors.find((error): boolean => !isWorthRetrying(error)) ?? errors[0]!
   return new CommandError(cause.exitCode, lines.join('\n'), {

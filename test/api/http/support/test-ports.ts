@@ -6,7 +6,7 @@ import type { Topic } from '../../../../src/base/topic.ts'
 import type { AppendRequest, Log, ReadRequest, ReadResult } from '../../../../src/services/log/port/log.ts'
 import type { RecordDraft } from '../../../../src/services/log/port/record.ts'
 import { textRecord } from '../../../support/cluster.ts'
-import { startLocalCluster } from '../../../support/local-broker.ts'
+import { startLocalCluster, type BrokerFlags } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import type { Scope } from '../../../support/runner/scope.ts'
 
@@ -16,8 +16,8 @@ export type TestPorts = Awaited<ReturnType<typeof openPorts>>
  * The ports of a real broker in this process, the first of its cluster. A test injects a fault by replacing a method of a
  * port, which does not affect the broker itself.
  */
-export async function openPorts(t: Scope, brokerCount = 1) {
-  const [broker] = await startLocalCluster(t, brokerCount, { leaderBalance: 'off' })
+export async function openPorts(t: Scope, brokerCount = 1, flags: BrokerFlags = {}) {
+  const [broker] = await startLocalCluster(t, brokerCount, { leaderBalance: 'off', ...flags })
   const { ports } = broker!
   const watchers = new Set<unknown>()
   const copies = Object.entries(ports).map(([name, port]) => [name, copyOf(port)])

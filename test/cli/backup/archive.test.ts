@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict'
+import { dataOf } from '../../../src/cli/client/cluster-client.ts'
+import { within } from '../../support/eventually.ts'
+import { released } from '../../support/released.ts'
+import { test } from '../../support/runner/tiers.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { startBackupScene, startSite } from './backup-scene.ts'
+
+test('a backup reads through the archive, and a restore archives again or does without @long', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t, {
+    flags: { 'archive.target': tempDir(t) },
+  })
+  await source.topic('orders', 20, '--set archive=true --set localRetentionMs=1s --set retentionMs=1h')
+  await source.topic('plain', 1)
+  await released(source.broker.ports, 'orders', 20)
+  await backUp()
+  const exported = await source.exported('orders')
+
+  await restore('--retention off')
+  await released(fresh.broker.ports, 'orders', 20)
+  assert.equal(await fresh.exported('orders'), exported)
+  const { retentionMs, localRetentionMs } = fresh.broker.ports.topics.known('orders')!.config
+  assert.deepEqual([retentionMs, localRetentionMs], [null, 1_000])
+  // Both clusters have the same target, and each its own folder in it.
+  for (const site of [source, fresh])
+    assert.match(await site.direct('topic files orders --verify'), /^Checked 1 file/)
+
+  const bare = await startSite(t)
+  await assert.rejects(restore('', bare), {
+    message: /^Broker 1 has no archive target/,
+    hint: /--no-archive/,
+  })
+  assert.equal(await bare.direct('topic list'), '')
+  await restore('--no-archive', bare)
+  assert.equal(await bare.exported('orders'), exported)
+})
+
+test('a backup reuses blocks for which only the archive can still vouch @long', async (t) => {
+  const { source, fresh, backUp, restore, manifest } = await startBackupScene(t, {
+    flags: { 'archive.target': tempDir(t) },
+  })
+  const savedBy = async ({ id }: { id: string }) => (await manifest(id)).topics[0]!.partitions[0]!
+  const bounds = (query: { history?: string } = {}) =>
+    dataOf(
+      source.api.GET('/v1/topics/{topic}/partitions/{partition}/copy/bounds', {
+        params: { path: { topic: 'orders', partition: 0 }, query },
+      }),
+    )
+  const growUntil = (isReached: () => Promise<boolean>) =>
+    within(30_000, async () => {
+      await source.putLarge('orders', 1)
+      assert.ok(await isReached())
+    })
+  // An upload begins at a quarter of the local limit.
+  await source.topic('orders', 0, '--partitions 1 --set archive=true --set localRetentionBytes=16MiB')
+  await source.putLarge('orders', 4)
+  const [first] = (await savedBy(await backUp())).blocks
+  await growUntil(async () => ((await bounds()).archived?.below ?? 0) >= 4)
+  const { history, blocks } = await savedBy(await backUp())
+  assert.deepEqual(blocks[0], first)
+
+  await source.direct('topic set orders localRetentionMs=1s')
+  await source.put('orders', { text: 'last' })
+  await within(30_000, async () => assert.equal((await bounds({ history: history! })).hasHistory, undefined))
+  assert.deepEqual((await savedBy(await backUp())).blocks[0], first)
+  await restore()
+  assert.ok((await fresh.exported('orders')) === (await source.exported('orders')))
+})
