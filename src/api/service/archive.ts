@@ -102,7 +102,7 @@ export function describeArchive({ service, meter, ports }: Caller): Promise<Clus
   return service.queues.statistics.run(meter.holder, () => ports.archive.describe())
 }
 
-export async function pauseDeletions({ ports, principal }: Caller, arePaused: boolean): Promise<void> {
+export async function changeDeletionPause({ ports, principal }: Caller, arePaused: boolean): Promise<void> {
   await ports.archive.setDeletionsPaused(arePaused, authorOf(principal))
   // Each leader of a partition deletes files, so a pause holds only once the brokers know it.
   await ports.topics.propagate()

@@ -174,21 +174,28 @@ function checkTopicDefaults(defaults: string, report: (problem: string) => void)
   }
 }
 
-/** Returns the target with an absolute path, because users get the addresses of its files. */
-function checkedArchiveTarget(target: string, dataFolder: string, report: (problem: string) => void): string {
+/** Makes a folder's path absolute, because users get the addresses of its files. */
+function checkedArchive({ archive, dataFolder }: ValidSettings, report: (problem: string) => void) {
+  const { target } = archive
+  if (target === undefined) return archive
   try {
     openObjectStore(target)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
     report(`archive.target is not valid. ${error.message} ${error.hint ?? ''}`.trimEnd())
-    return target
+    return archive
   }
-  if (target.startsWith('s3://')) return target
+  if (target.startsWith('s3://')) return archive
   if ((resolve(target) + sep).startsWith(resolve(dataFolder) + sep))
     report(
       `archive.target ${target} is inside dataFolder, so replacing this broker would delete the only copy of old records: choose a folder outside it.`,
     )
-  return resolve(target)
+  return { target: resolve(target) }
+}
+
+function checkHeartbeats({ suspectMs, heartbeatMs }: ValidSettings, report: (problem: string) => void): void {
+  if (suspectMs < 3 * heartbeatMs)
+    report(`suspectMs ${suspectMs} must be at least three times heartbeatMs ${heartbeatMs}.`)
 }
 
 /** Checks the rules that involve several settings. */
@@ -243,14 +250,8 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   checkPortsDiffer(settings, report)
   checkKafka(settings, report)
   checkTopicDefaults(settings.kafka.topicDefaults, report)
-  const { target } = settings.archive
-  const archive =
-    target === undefined ? {} : { target: checkedArchiveTarget(target, settings.dataFolder, report) }
-  if (settings.suspectMs < 3 * settings.heartbeatMs) {
-    report(
-      `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,
-    )
-  }
+  checkHeartbeats(settings, report)
+  const archive = checkedArchive(settings, report)
   const memoryBytes = parseSize(settings.memory)
   if (memoryBytes === undefined) report(`memory '${settings.memory}' is not a size such as 512MiB or 2GiB.`)
   else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)

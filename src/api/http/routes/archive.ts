@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { timeText } from '../../../base/time/timestamp.ts'
-import { describeArchive, listFiles, pauseDeletions, repairFile } from '../../service/archive.ts'
+import { describeArchive, listFiles, changeDeletionPause, repairFile } from '../../service/archive.ts'
 import type { Caller } from '../../service/caller.ts'
 import { findTopic } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
@@ -225,7 +225,7 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await pauseDeletions(c.env, c.req.valid('json').deletionsPaused)
+      await changeDeletionPause(c.env, c.req.valid('json').deletionsPaused)
       return c.json(await archiveJson(c.env), 200)
     },
   }),

@@ -75,8 +75,12 @@ export function addBackup(program: Command, output: Output): void {
     .addOption(new Option('--all', 'all backups').conflicts('backup'))
     .option('--json', 'print JSON')
     .action((target: string, options: VerifyOptions) => verify(target, options, output))
+  addRestore(subcommand('restore', 'bring back topics with their offsets and groups, and API keys'), output)
+}
+
+function addRestore(restore: Command, output: Output): void {
   withAdminOptions(
-    subcommand('restore', 'bring back topics with their offsets and groups, and API keys')
+    restore
       .option('--backup <which>', `${WHICH} (default: the newest)`)
       .option(
         '--api-keys <which>',

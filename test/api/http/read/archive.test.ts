@@ -77,8 +77,12 @@ test('the files of a topic are listed in pages over all partitions, with what is
   const limits = { readBytesPerSecond: 10_000 }
   await ports.log.put(ports.topics.known('orders')!, 1, [{ value: randomBytes(200_000).toString('hex') }])
   await released(ports, 'orders', 1, 1)
-  const key = await api.post('/v1/api-keys').send({ name: 'ops', grants: ['admin'], limits }).expect(201)
-  const verify = () => api.get(`${ORDERS}/files?partition=1&verify=true`).auth(key.body.secret, { type: 'bearer' })
+  const key = await api
+    .post('/v1/api-keys')
+    .send({ name: 'ops', grants: ['admin'], limits })
+    .expect(201)
+  const verify = () =>
+    api.get(`${ORDERS}/files?partition=1&verify=true`).auth(key.body.secret, { type: 'bearer' })
   await verify().expect(200)
   await verify().expect(problem('rate-limited'))
 })
