@@ -79,11 +79,9 @@ async function renderDocs(frame) {
 async function bundleScripts() {
   // Its binary is loaded only now, so that `npm start` can first explain an unsupported platform.
   const { minifySync } = await import('oxc-minify')
-  // These come first, because the page needs the name of the worker.
   const parts = await build({
     ...OPTIONS,
     entryPoints: [
-      'worker/worker.ts',
       'shell/theme.ts',
       'style/style.css',
       'style/logo.svg',
@@ -91,16 +89,15 @@ async function bundleScripts() {
     ].map((path) => `console/${path}`),
     loader: { '.svg': 'copy' },
   })
-  // Built together, the two would share many small chunks, and each costs a request before the first picture.
+  // The page and its worker share the filter's code. The documentation would share many small chunks, and each costs a request.
   const [page, docs] = await Promise.all(
-    ['console/main.tsx', 'console/docs/docs.tsx'].map((entry) =>
+    [['console/main.tsx', 'console/worker/worker.ts'], ['console/docs/docs.tsx']].map((entryPoints) =>
       build({
         ...OPTIONS,
-        entryPoints: [entry],
+        entryPoints,
         format: 'esm',
         splitting: true,
         ...CLASSIC_JSX,
-        define: { WORKER_PATH: JSON.stringify(urlOf(parts, 'worker')) },
       }),
     ),
   )
@@ -123,7 +120,7 @@ async function bundleScripts() {
   const filled = (path, result, script) =>
     readFileSync(path, 'utf8')
       .replace('<!-- preloads -->', preloadsOf(result, script))
-      .replace(`{${script}}`, urlOf(result, script))
+      .replaceAll(/\{(main|worker|docs)\}/g, (_, name) => urlOf(result, name))
       .replaceAll(/\{(theme|style|pages|logo)\}/g, (_, name) => urlOf(parts, name))
   files.set('index.html', gzipSync(filled('console/index.html', page, 'main')))
   return {

@@ -4,19 +4,17 @@ import { callerId, needsLogin } from './caller.ts'
 import { token } from './client.ts'
 import { currentBroker, findBroker, HOME, isOffline, isVisible } from './connection.ts'
 
-/** The build fills this in. */
-declare const WORKER_PATH: string
 declare const trustedTypes:
   | { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } }
   | undefined
 
-const WORKER_URL = HOME.url + WORKER_PATH
+const WORKER_URL = HOME.url + document.documentElement.dataset['worker']!
 /** The Content Security Policy accepts a script's URL only from a Trusted Types policy. */
 const policy =
   typeof trustedTypes === 'undefined'
     ? undefined
     : trustedTypes.createPolicy('worker', { createScriptURL: () => WORKER_URL })
-const worker = new Worker(policy?.createScriptURL('') ?? WORKER_URL)
+const worker = new Worker(policy?.createScriptURL('') ?? WORKER_URL, { type: 'module' })
 const post = (message: ToWorker): void => worker.postMessage(message)
 const listeners = new Map<string, (update: never) => void>()
 let streamCount = 0

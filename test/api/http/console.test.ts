@@ -53,7 +53,8 @@ test('the page’s files are immutable, and compressed for clients that accept i
   for (const path of paths) {
     const { status, headers, bytes } = await call('GET', path)
     assert.deepEqual([status, headers.get('content-encoding')], [200, 'gzip'], path)
-    assert.match(headers.get('cache-control') ?? '', /immutable/)
+    // The worker's response has a policy that lists the brokers.
+    assert.match(headers.get('cache-control') ?? '', path.includes('/worker-') ? /no-cache/ : /immutable/)
     const plain = await new Promise((resolve) =>
       get(url + path, (answer) => resolve(answer.resume().headers['content-length'])),
     )
