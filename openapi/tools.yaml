@@ -351,6 +351,8 @@ components:
           description: What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.
         heldBack:
           $ref: "#/components/schemas/HeldBack"
+        archive:
+          $ref: "#/components/schemas/PartitionArchive"
       required:
         - partition
         - replicas
@@ -376,6 +378,65 @@ components:
         - since
         - count
       description: Present while open transactions keep records from readers.
+    PartitionArchive:
+      type: object
+      properties:
+        archivedBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The size of the partition’s files in the archive.
+          format: int64
+        fileCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of those files.
+          format: int64
+        archivedBelow:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: All records below this offset are archived.
+          format: int64
+        localFrom:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The records below this offset are only in the archive.
+          format: int64
+        backlogBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: An estimate of the part of `sizeBytes` that is not archived yet.
+          format: int64
+        backlogMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The age of the oldest record that is not archived, or 0. Omitted if unknown.
+          format: int64
+        overdueMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long ago that record should have been archived, or 0. Omitted if unknown.
+          format: int64
+        problem:
+          type: string
+          description: Why reads, uploads or deletions are failing. Omitted once they work again.
+        isDamaged:
+          type: boolean
+          description: True if the leader has met a missing or corrupt file.
+      required:
+        - archivedBytes
+        - fileCount
+        - archivedBelow
+        - localFrom
+        - backlogBytes
+        - isDamaged
+      description: Present if the topic has an archive, and the partition’s leader has responded.
     TopicConfig:
       type: object
       properties:

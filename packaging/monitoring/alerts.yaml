@@ -72,6 +72,20 @@ groups:
         annotations:
           summary: 'Background work of {{ $labels.instance }} makes no progress.'
           runbook: 'Run `synod doctor`, which names the work and what it waits for.'
+      - alert: SynodArchiveBehind
+        expr: synod_archive_overdue_seconds > 600
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Records at {{ $labels.instance }} should have been archived {{ $value | humanizeDuration }} ago, and stay on the disks.'
+          runbook: 'Run `synod doctor`, which names the partitions and any error of the store. Watch the free disk space.'
+      - alert: SynodArchiveDamaged
+        expr: synod_archive_damaged_partitions > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions that {{ $labels.instance }} leads have a missing or corrupt file in the archive.'
+          runbook: 'Run `synod doctor`, and follow "A missing or corrupt file" in docs/guides/archive-operations.md.'
       - alert: SynodDiskSlow
         expr: synod_condition{name=~"disk-slow"} > 0
         for: 5m

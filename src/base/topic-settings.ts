@@ -227,6 +227,23 @@ export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | '
   return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
 }
 
+/** The settings that limit a partition's disks. With an archive, those are the local limits, and they release records instead of trimming. */
+export function localRetentionOf(config: TopicConfig): TopicConfig {
+  if (!config.archive) return cleanupOf(config)
+  return {
+    ...config,
+    cleanup: 'delete',
+    retentionFrom: 'append',
+    retentionMs: config.localRetentionMs ?? Math.min(24 * HOUR_MS, config.retentionMs ?? Infinity),
+    retentionBytes: config.localRetentionBytes ?? config.retentionBytes,
+  }
+}
+
+/** The longest that a record waits for the archive. It must be there well before it is due to leave the disks. */
+export function archiveWithinMsOf(config: TopicConfig): number {
+  return Math.min(config.archiveWithinMs, Math.ceil(localRetentionOf(config).retentionMs! / 2))
+}
+
 /** The first setting that contradicts `archive`, if it is on. */
 export function archiveProblem(config: TopicConfig): ConfigProblem | undefined {
   if (!config.archive) return undefined

@@ -3536,6 +3536,9 @@ type Page struct {
 
 // Partition defines model for Partition.
 type Partition struct {
+	// Archive Present if the topic has an archive, and the partition’s leader has responded.
+	Archive *PartitionArchive `json:"archive,omitempty"`
+
 	// HasGaps True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
@@ -3565,6 +3568,36 @@ type Partition struct {
 
 	// SizeBytes Bytes on the leader’s disk.
 	SizeBytes *int64 `json:"sizeBytes,omitempty"`
+}
+
+// PartitionArchive Present if the topic has an archive, and the partition’s leader has responded.
+type PartitionArchive struct {
+	// ArchivedBelow All records below this offset are archived.
+	ArchivedBelow int64 `json:"archivedBelow"`
+
+	// ArchivedBytes The size of the partition’s files in the archive.
+	ArchivedBytes int64 `json:"archivedBytes"`
+
+	// BacklogBytes An estimate of the part of `sizeBytes` that is not archived yet.
+	BacklogBytes int64 `json:"backlogBytes"`
+
+	// BacklogMs The age of the oldest record that is not archived, or 0. Omitted if unknown.
+	BacklogMs *int64 `json:"backlogMs,omitempty"`
+
+	// FileCount The number of those files.
+	FileCount int64 `json:"fileCount"`
+
+	// IsDamaged True if the leader has met a missing or corrupt file.
+	IsDamaged bool `json:"isDamaged"`
+
+	// LocalFrom The records below this offset are only in the archive.
+	LocalFrom int64 `json:"localFrom"`
+
+	// OverdueMs How long ago that record should have been archived, or 0. Omitted if unknown.
+	OverdueMs *int64 `json:"overdueMs,omitempty"`
+
+	// Problem Why reads, uploads or deletions are failing. Omitted once they work again.
+	Problem *string `json:"problem,omitempty"`
 }
 
 // Problem An error (RFC 9457). Some codes add fields, such as `highWatermark`.
@@ -3744,6 +3777,9 @@ type RecordsChanged struct {
 
 // Recovery defines model for Recovery.
 type Recovery struct {
+	// DeletionsPaused True if deletions in the archive are paused, which a recovery causes. Otherwise omitted.
+	DeletionsPaused *bool `json:"deletionsPaused,omitempty"`
+
 	// HealthyCount The number of partitions that have a majority. They lose nothing.
 	HealthyCount int64 `json:"healthyCount"`
 
@@ -4535,6 +4571,9 @@ type TopicSpec struct {
 
 // TopicStats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
 type TopicStats struct {
+	// ArchivedBytes The size of the files in the archive. Omitted if there are none.
+	ArchivedBytes *int64 `json:"archivedBytes,omitempty"`
+
 	// HasGaps True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
@@ -4547,7 +4586,7 @@ type TopicStats struct {
 	// RecordsPerSecond Records stored per second, over the last 5 to 10 seconds.
 	RecordsPerSecond *float64 `json:"recordsPerSecond,omitempty"`
 
-	// SizeBytes The size of one replica of each partition.
+	// SizeBytes The size on disk of one replica of each partition.
 	SizeBytes *int64 `json:"sizeBytes,omitempty"`
 }
 
@@ -4579,6 +4618,9 @@ type TopicSummary struct {
 
 // TopicTotals Only with `stats=true`. Covers the topics of all pages.
 type TopicTotals struct {
+	// ArchivedBytes The size of the files in the archive. Omitted if there are none.
+	ArchivedBytes *int64 `json:"archivedBytes,omitempty"`
+
 	// HasGaps True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
@@ -4594,7 +4636,7 @@ type TopicTotals struct {
 	// RecordsPerSecond Records stored per second, over the last 5 to 10 seconds.
 	RecordsPerSecond float64 `json:"recordsPerSecond"`
 
-	// SizeBytes The size of one replica of each partition.
+	// SizeBytes The size on disk of one replica of each partition.
 	SizeBytes int64 `json:"sizeBytes"`
 
 	// Topics The number of topics.

@@ -8,6 +8,7 @@ interface Partition {
   readonly logStart?: number
   readonly highWatermark?: number
   readonly sizeBytes?: number
+  readonly archive?: { readonly archivedBytes: number; readonly backlogBytes: number }
   readonly hasGaps?: boolean
   readonly heldBack?: { readonly since: string; readonly count: number }
 }
@@ -86,9 +87,11 @@ export function lossIn(
 
 /** Estimates what new retention limits delete. `old` counts the records beyond the age limit. Both limits take the oldest first. */
 export function lossAtLimits(partitions: readonly Partition[], bytes: number, old?: Histogram): Loss {
-  const bySize = lossIn(partitions, (records, { sizeBytes = 0 }) =>
-    sizeBytes > bytes ? Math.ceil(records * (1 - bytes / sizeBytes)) : 0,
-  )
+  const bySize = lossIn(partitions, (records, { sizeBytes = 0, archive }) => {
+    // With an archive, the limit counts the files and the backlog instead of the disk.
+    const keptBytes = archive ? archive.archivedBytes + archive.backlogBytes : sizeBytes
+    return keptBytes > bytes ? Math.ceil(records * (1 - bytes / keptBytes)) : 0
+  })
   const count = Math.max(bySize.count, old?.counts.reduce((sum, each) => sum + each, 0) ?? 0)
   return {
     count,
@@ -122,7 +125,12 @@ export async function countLoss(
     toMs > 0
       ? await histogram({ from: new Date(0).toISOString(), to: new Date(toMs).toISOString(), buckets: 1 })
       : undefined
-  const loss = lossAtLimits(partitions, limits.bytes, old)
+  // Only a partition's leader reports its archive, without which the size is unknown.
+  const needsArchive = config.archive && limits.bytes < Infinity
+  const known = partitions.map((each) =>
+    needsArchive && !each.archive ? { partition: each.partition } : each,
+  )
+  const loss = lossAtLimits(known, limits.bytes, old)
   return {
     ...loss,
     hasGaps,

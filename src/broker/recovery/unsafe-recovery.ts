@@ -180,7 +180,7 @@ class UnsafeRecovery {
     // Remove only lost brokers that do not respond. One that runs on a new store regains its votes automatically.
     for (const broker of plan.lostBrokers) if (!includesBroker(responding, broker)) await this.#remove(broker)
     node.logger.warn({ operation }, noteOf(plan, by))
-    return { ...described, operation }
+    return { ...described, operation, areDeletionsPaused: node.metadata.archive.areDeletionsPaused }
   }
 
   /** Recovers the partitions that have no majority. Returns the id of the operation that records this in the metadata. */
@@ -270,7 +270,15 @@ class UnsafeRecovery {
       return { ...rescue, topic: topic.name, partition: placement.partition }
     })
     const healthyCount = metadata.partitionCount - partitions.length
-    return { lost: plan.lostBrokers, metadata: plan.metadata, partitions, healthyCount, operation }
+    const { areDeletionsPaused } = metadata.archive
+    return {
+      lost: plan.lostBrokers,
+      metadata: plan.metadata,
+      partitions,
+      healthyCount,
+      operation,
+      areDeletionsPaused,
+    }
   }
 
   async #retry<Result>(step: () => Promise<Result>): Promise<Result> {

@@ -162,6 +162,11 @@ export function recoveryText(recovery: Schemas['Recovery'], confirm: string): st
     lines.push(
       `Recovered (${operation}). Start new brokers with empty data folders: the cluster then restores the replicas.`,
     )
+    if (recovery.deletionsPaused === true)
+      lines.push(
+        'Deletions in the archive are paused, because a lost broker that still runs may need the same files. Once none can, run:',
+        '  synod archive resume',
+      )
   }
   return lines.join('\n')
 }

@@ -10,12 +10,13 @@ import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
 import { brokerAt, listenerUrl, PROBE_TIMEOUT_MS, probeReadiness } from '../client/probe.ts'
+import { checkArchive } from '../doctor/archive.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
 import { checkGroups } from '../doctor/groups.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
-import { probeCluster, probePartitions } from '../doctor/probe.ts'
+import { probeArchive, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkCaller, checkCertificateFiles, checkSecrets, checkStrayKeys } from '../doctor/secrets.ts'
 import { checkSpread } from '../doctor/spread.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -160,13 +161,27 @@ async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Prom
       )
     })
     const groups = await checkingGroups
+    const known = 'level' in partitions ? [] : partitions
+    const archive = await probeArchive(cluster).catch((error: unknown) => {
+      if (!(error instanceof CommandError)) throw error
+      return warning(
+        'archive',
+        `The state of the archive is unknown. ${error.message}`,
+        'Run doctor again when the cluster has a controller.',
+      )
+    })
     const probed = await probeCluster(cluster)
     return [
       access,
       ...checkCluster(probed),
       ...checkSecrets(probed.brokers),
       ...('level' in partitions ? [partitions] : checkPartitions(partitions, probed.brokers)),
-      ...checkSpread(probed.brokers, 'level' in partitions ? [] : partitions),
+      ...checkSpread(probed.brokers, known),
+      ...('level' in archive
+        ? known.some(({ config }) => config?.archive)
+          ? [archive]
+          : []
+        : checkArchive(archive, known, probed.brokers)),
       ...groups,
     ]
   } catch (error) {

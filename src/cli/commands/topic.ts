@@ -1,8 +1,15 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import type { Schemas } from 'synod-client/api'
 import { sh } from '../../base/codec/shell-word.ts'
+import {
+  byArchiveProblem,
+  hasArchive,
+  isFarBehind,
+  partitionsText,
+} from '../../base/display/archive-state.ts'
 import { plural } from '../../base/display/words.ts'
 import { bytesText } from '../../base/sizes.ts'
-import { durationText } from '../../base/time/duration.ts'
+import { durationText, roughDurationText } from '../../base/time/duration.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
 import { createOnly, getTopic, listTopicNames } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
@@ -139,6 +146,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   const topic = await getTopic(options.cluster, name)
   if (options.json === true) return output.line(JSON.stringify(topic))
   output.line(`${topic.name}  id ${topic.id}  created ${topic.createdAt}`)
+  const isArchived = hasArchive(topic)
   const rows = topic.partitions.map((each) => [
     String(each.partition),
     each.leader ?? 'none',
@@ -147,10 +155,14 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     `${each.logStart ?? '?'}`,
     `${each.highWatermark ?? '?'}`,
     each.sizeBytes === undefined ? '?' : bytesText(each.sizeBytes),
+    ...(isArchived ? archiveCells(each) : []),
   ])
+  const sizes = isArchived ? ['on disk', 'archived', 'files', 'backlog'] : ['size']
   output.line(
-    table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
+    table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', ...sizes], rows),
   )
+  for (const [reason, partitions] of byArchiveProblem(topic.partitions))
+    output.line(`The archive of ${partitionsText(partitions)} has a problem. ${reason}`)
   if (topic.partitions.some(({ hasGaps }) => hasGaps))
     output.line(
       'Compaction, erasure or transactions may have left gaps, so there can be fewer records than offsets.',
@@ -175,6 +187,19 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     output.line(
       `\nThe values of new records must match this schema:\n${printable(JSON.stringify(schema, null, 2))}`,
     )
+}
+
+function archiveCells(partition: Schemas['Partition']): string[] {
+  if (partition.archive === undefined) return ['?', '?', '?']
+  const { archivedBytes, fileCount, backlogBytes, backlogMs } = partition.archive
+  const age = backlogMs
+    ? `, ${roughDurationText(backlogMs)} old${isFarBehind(partition) ? ' (overdue)' : ''}`
+    : ''
+  return [
+    bytesText(archivedBytes),
+    String(fileCount),
+    backlogBytes === 0 ? 'none' : bytesText(backlogBytes) + age,
+  ]
 }
 
 async function set(

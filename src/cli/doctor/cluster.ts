@@ -1,5 +1,6 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
+import { isArchiveWork } from './archive.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
 import type { BrokerView, ProbedCluster } from './probe.ts'
 
@@ -161,10 +162,10 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
       )
 }
 
-/** Reports the faults that a broker sees in itself. Fencing, the controller and partitions are left to other checks. */
+/** Reports the faults that a broker sees in itself. Fencing, the controller, partitions and the archive are left to other checks. */
 function* checkOwnView({ id, report, failedProbes, disk }: BrokerView): Generator<Finding> {
   for (const { name, message } of report?.conditions ?? []) {
-    if (/^(?:fenced|no-controller|partitions-.*)$/.test(name)) continue
+    if (/^(?:fenced|no-controller|partitions-.*)$/.test(name) || isArchiveWork({ name, message })) continue
     const about = /^(?:disk|damaged)/.test(name)
       ? 'disk'
       : /^(?:clock|future)/.test(name)

@@ -14,6 +14,7 @@ export interface Finding {
     | 'cluster'
     | 'network'
     | 'topics'
+    | 'archive'
     | 'groups'
   readonly level: 'ok' | 'warning' | 'problem'
   readonly sentence: string
@@ -21,6 +22,8 @@ export interface Finding {
 }
 
 type About = Finding['about']
+
+const EXAMPLES_MAX = 3
 
 export function ok(about: About, sentence: string): Finding {
   return { about, level: 'ok', sentence }
@@ -42,4 +45,10 @@ export function reported(about: About, broker: string, name: string, message: st
 /** Something does not work. */
 export function problem(about: About, sentence: string, todo: string): Finding {
   return { about, level: 'problem', sentence, todo }
+}
+
+/** Names the first few partitions. */
+export function examples(partitions: readonly { topic: string; partition: number }[]): string {
+  const named = partitions.slice(0, EXAMPLES_MAX).map(({ topic, partition }) => `${topic}/${partition}`)
+  return partitions.length > EXAMPLES_MAX ? `${named.join(', ')}, …` : named.join(', ')
 }

@@ -1,7 +1,7 @@
 import { inSyncNeeded } from '../../base/majority.ts'
 import type { ConditionName } from '../../base/observability/health.ts'
 import { BROKERS_WANTED } from './cluster.ts'
-import { ok, problem, reported, warning, type Finding } from './finding.ts'
+import { examples, ok, problem, reported, warning, type Finding } from './finding.ts'
 import type { HealthEntry, PartitionView } from './probe.ts'
 
 interface Check {
@@ -13,8 +13,6 @@ interface Check {
   /** The brokers' health condition for the same fault. Unlike this check, it also covers internal topics and each broker's own view. */
   readonly condition?: ConditionName
 }
-
-const EXAMPLES_MAX = 3
 
 const CHECKS: readonly Check[] = [
   {
@@ -107,9 +105,4 @@ function isKnown(partition: PartitionView): partition is PartitionView & { inSyn
 
 function neededCount({ config, replicas }: PartitionView): number {
   return inSyncNeeded(replicas.length, config?.minInSync)
-}
-
-export function examples(partitions: readonly PartitionView[]): string {
-  const named = partitions.slice(0, EXAMPLES_MAX).map(({ topic, partition }) => `${topic}/${partition}`)
-  return partitions.length > EXAMPLES_MAX ? `${named.join(', ')}, …` : named.join(', ')
 }

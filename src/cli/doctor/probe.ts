@@ -68,6 +68,11 @@ function readHealth(cluster: ClusterClient): Promise<Schemas['ClusterHealth']> {
   return dataOf(cluster.with({ tryMs: HEALTH_TIMEOUT_MS }).api.GET('/v1/cluster/health'))
 }
 
+/** Has each broker check its archive target. */
+export function probeArchive(cluster: ClusterClient): Promise<Schemas['Archive']> {
+  return dataOf(cluster.with({ tryMs: HEALTH_TIMEOUT_MS }).api.GET('/v1/archive'))
+}
+
 /** Every partition of every topic. */
 export async function probePartitions(cluster: ClusterClient): Promise<readonly PartitionView[]> {
   const names = await listTopicNames(cluster)

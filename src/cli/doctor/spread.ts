@@ -1,8 +1,7 @@
 import { plural } from '../../base/display/words.ts'
 import { machineOf } from '../../base/topic.ts'
 import { BROKERS_WANTED } from './cluster.ts'
-import { warning, type Finding } from './finding.ts'
-import { examples } from './partitions.ts'
+import { examples, warning, type Finding } from './finding.ts'
 import type { BrokerView, PartitionView } from './probe.ts'
 
 /** Warns if a machine runs several brokers and its loss would take more than one replica of a partition. */

@@ -105,6 +105,9 @@ function followerLags(node: Node): ReadonlyMap<BrokerId, BrokerLag> {
 export function describePartitions(topic: Topic, view: ClusterView): readonly PartitionState[] {
   return topic.partitions.map(({ partition, group, replicas }) => {
     const { logStart, highWatermark, sizeBytes, hasGaps, heldBack } = view.bestFigures(group) ?? {}
+    const leader = view.leader(group)
+    // A deposed leader may still report a status.
+    const archive = view.figures(group).find(({ broker }) => broker === leader)?.archive
     const inSync = view.claims(group)[0]?.inSync
     const figures = {
       logStart,
@@ -112,10 +115,13 @@ export function describePartitions(topic: Topic, view: ClusterView): readonly Pa
       sizeBytes,
       ...(hasGaps === true && { hasGaps }),
       ...(heldBack && { heldBack }),
+      ...(archive && { archive }),
     }
     const problem = view.figures(group).find((each) => each.problem !== undefined)?.problem
-    const state = { partition, leader: view.leader(group), replicas, inSync, ...figures }
-    return problem === undefined ? state : { ...state, problem }
+    const state = { partition, leader, replicas, inSync, ...figures }
+    const isSaid =
+      problem === undefined || (archive?.problem !== undefined && problem.endsWith(archive.problem))
+    return isSaid ? state : { ...state, problem }
   })
 }
 

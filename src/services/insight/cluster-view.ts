@@ -7,6 +7,7 @@ import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement } from '../../base/to
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
+import type { ArchiveStatus } from '../log/port/archive.ts'
 import type { HeldBack } from '../log/port/transaction.ts'
 import { Partition } from '../log/replica/partition.ts'
 import { latestRate, intervalAt } from '../log/replica/rate-history.ts'
@@ -38,8 +39,17 @@ type FiguresRow = readonly [
   recentRecords: number,
   completeFromMs: number,
   hasGaps: boolean,
-  waits?: { readonly problem?: string | undefined; readonly heldBack?: HeldBack | undefined },
+  rare?: RareFigures,
 ]
+
+/** What most replicas have no need to report. */
+interface RareFigures {
+  readonly problem?: string | undefined
+  readonly heldBack?: HeldBack | undefined
+  /** Every replica knows the size of the files, but only the leader knows the rest. */
+  readonly archivedBytes?: number | undefined
+  readonly archive?: ArchiveStatus | undefined
+}
 
 /** A replica's statement that it leads. */
 export interface LeaderClaim {
@@ -121,18 +131,10 @@ function append<Value>(lists: Map<GroupId, Value[]>, group: GroupId, value: Valu
 }
 
 function parseFigures(broker: BrokerId, row: FiguresRow) {
-  const [
-    logStart,
-    highWatermark,
-    sizeBytes,
-    recordsPerSecond,
-    recentRecords,
-    completeFromMs,
-    hasGaps,
-    waits,
-  ] = row
+  const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs, hasGaps, rare] =
+    row
   const rates = { recordsPerSecond, recentRecords, completeFromMs }
-  return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...waits, ...rates }
+  return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...rare, ...rates }
 }
 
 /** Which replicas a broker reports: all, or those in the listed Paxos groups. If omitted, only those that lead, without statistics. */
@@ -202,7 +204,9 @@ export class Survey {
     const partition = registry.get(group, Partition)
     if (partition?.isCurrent !== true) return undefined
     const runs = partition.rates.runs(intervalAt(nowMs))
-    const { problem, heldBack } = partition
+    const { problem, heldBack, archiveStatus: archive } = partition
+    const archivedBytes = partition.archivedBlocks.bytes || undefined
+    const isPlain = (problem ?? heldBack ?? archivedBytes ?? archive) === undefined
     return [
       partition.logStart,
       partition.highWatermark,
@@ -211,7 +215,7 @@ export class Survey {
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
       partition.compactionSlot > 0 || partition.gapsBelow > partition.logStart,
-      ...((problem ?? heldBack) === undefined ? ([] as const) : ([{ problem, heldBack }] as const)),
+      ...(isPlain ? ([] as const) : ([{ problem, heldBack, archivedBytes, archive }] as const)),
     ]
   }
 

@@ -71,7 +71,14 @@ function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: Disk
 }
 
 function topicStats(view: ClusterView, topic: Topic): TopicStats {
-  const stats = { missingCount: 0, records: 0, sizeBytes: 0, recordsPerSecond: 0, recentRecords: 0 }
+  const stats = {
+    missingCount: 0,
+    records: 0,
+    sizeBytes: 0,
+    archivedBytes: 0,
+    recordsPerSecond: 0,
+    recentRecords: 0,
+  }
   for (const { group } of topic.partitions) {
     const [best, replicas] = [view.bestFigures(group), view.figures(group)]
     if (best === undefined) {
@@ -80,6 +87,7 @@ function topicStats(view: ClusterView, topic: Topic): TopicStats {
     }
     stats.records += Math.max(0, best.highWatermark - best.logStart)
     stats.sizeBytes += best.sizeBytes
+    stats.archivedBytes += best.archivedBytes ?? 0
     // Take the maximum over the replicas: one that has restarted or lags has counted too few records, but none too many.
     stats.recordsPerSecond += Math.max(...replicas.map((replica) => replica.recordsPerSecond))
     stats.recentRecords += Math.max(...replicas.map((replica) => replica.recentRecords))

@@ -16,6 +16,7 @@ import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
 import { archiveFiles } from './archive-calls.ts'
+import { describeArchiveMetrics } from './archive-metrics.ts'
 import { ArchiveTarget, type ArchiveMetadata, type ArchiveOptions } from './archive/target.ts'
 import { AppendCompressor } from './append-compressor.ts'
 import { BatchSource } from './batches/batch-source.ts'
@@ -121,6 +122,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
         indexer.stop()
       },
       pools: () => [batches.loads, batches.openings, scanner.queue, ...archiveQueues].map(({ pool }) => pool),
+      describeMetrics: (metrics) => describeArchiveMetrics(metrics, node, target),
     } satisfies RunningService
   }
 }

@@ -3078,9 +3078,14 @@ export interface components {
             hasGaps?: boolean;
             /**
              * Format: int64
-             * @description The size of one replica of each partition.
+             * @description The size on disk of one replica of each partition.
              */
             sizeBytes?: number;
+            /**
+             * Format: int64
+             * @description The size of the files in the archive. Omitted if there are none.
+             */
+            archivedBytes?: number;
             /**
              * Format: double
              * @description Records stored per second, over the last 5 to 10 seconds.
@@ -3113,9 +3118,14 @@ export interface components {
             hasGaps?: boolean;
             /**
              * Format: int64
-             * @description The size of one replica of each partition.
+             * @description The size on disk of one replica of each partition.
              */
             sizeBytes: number;
+            /**
+             * Format: int64
+             * @description The size of the files in the archive. Omitted if there are none.
+             */
+            archivedBytes?: number;
             /**
              * Format: double
              * @description Records stored per second, over the last 5 to 10 seconds.
@@ -3176,6 +3186,7 @@ export interface components {
             /** @description What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits. */
             problem?: string;
             heldBack?: components["schemas"]["HeldBack"];
+            archive?: components["schemas"]["PartitionArchive"];
         };
         /** @description Present while open transactions keep records from readers. */
         HeldBack: {
@@ -3192,6 +3203,48 @@ export interface components {
              * @description The offsets from `highWatermark` to the end of the log.
              */
             count: number;
+        };
+        /** @description Present if the topic has an archive, and the partition’s leader has responded. */
+        PartitionArchive: {
+            /**
+             * Format: int64
+             * @description The size of the partition’s files in the archive.
+             */
+            archivedBytes: number;
+            /**
+             * Format: int64
+             * @description The number of those files.
+             */
+            fileCount: number;
+            /**
+             * Format: int64
+             * @description All records below this offset are archived.
+             */
+            archivedBelow: number;
+            /**
+             * Format: int64
+             * @description The records below this offset are only in the archive.
+             */
+            localFrom: number;
+            /**
+             * Format: int64
+             * @description An estimate of the part of `sizeBytes` that is not archived yet.
+             */
+            backlogBytes: number;
+            /**
+             * Format: int64
+             * @description The age of the oldest record that is not archived, or 0. Omitted if unknown.
+             */
+            backlogMs?: number;
+            /**
+             * Format: int64
+             * @description How long ago that record should have been archived, or 0. Omitted if unknown.
+             */
+            overdueMs?: number;
+            /** @description Why reads, uploads or deletions are failing. Omitted once they work again. */
+            problem?: string;
+            /** @description True if the leader has met a missing or corrupt file. */
+            isDamaged: boolean;
         };
         TopicSpec: {
             /**
@@ -5169,6 +5222,8 @@ export interface components {
             healthyCount: number;
             /** @description The operation that records the recovery. Omitted in a dry run. */
             operation?: string;
+            /** @description True if deletions in the archive are paused, which a recovery causes. Otherwise omitted. */
+            deletionsPaused?: boolean;
         };
         RecoveryRequest: {
             /** @description Only shows what a recovery would do. */

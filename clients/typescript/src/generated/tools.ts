@@ -627,6 +627,7 @@ export interface components {
             /** @description What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits. */
             problem?: string;
             heldBack?: components["schemas"]["HeldBack"];
+            archive?: components["schemas"]["PartitionArchive"];
         };
         /** @description Present while open transactions keep records from readers. */
         HeldBack: {
@@ -643,6 +644,48 @@ export interface components {
              * @description The offsets from `highWatermark` to the end of the log.
              */
             count: number;
+        };
+        /** @description Present if the topic has an archive, and the partition’s leader has responded. */
+        PartitionArchive: {
+            /**
+             * Format: int64
+             * @description The size of the partition’s files in the archive.
+             */
+            archivedBytes: number;
+            /**
+             * Format: int64
+             * @description The number of those files.
+             */
+            fileCount: number;
+            /**
+             * Format: int64
+             * @description All records below this offset are archived.
+             */
+            archivedBelow: number;
+            /**
+             * Format: int64
+             * @description The records below this offset are only in the archive.
+             */
+            localFrom: number;
+            /**
+             * Format: int64
+             * @description An estimate of the part of `sizeBytes` that is not archived yet.
+             */
+            backlogBytes: number;
+            /**
+             * Format: int64
+             * @description The age of the oldest record that is not archived, or 0. Omitted if unknown.
+             */
+            backlogMs?: number;
+            /**
+             * Format: int64
+             * @description How long ago that record should have been archived, or 0. Omitted if unknown.
+             */
+            overdueMs?: number;
+            /** @description Why reads, uploads or deletions are failing. Omitted once they work again. */
+            problem?: string;
+            /** @description True if the leader has met a missing or corrupt file. */
+            isDamaged: boolean;
         };
         TopicConfig: {
             /**

@@ -114,6 +114,10 @@ const recoverySchema = z
       .string()
       .optional()
       .describe('The operation that records the recovery. Omitted in a dry run.'),
+    deletionsPaused: z
+      .boolean()
+      .optional()
+      .describe('True if deletions in the archive are paused, which a recovery causes. Otherwise omitted.'),
   })
   .openapi('Recovery')
 

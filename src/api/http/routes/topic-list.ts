@@ -61,7 +61,8 @@ const sums = {
     .describe(
       'True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.',
     ),
-  sizeBytes: count('The size of one replica of each partition.'),
+  sizeBytes: count('The size on disk of one replica of each partition.'),
+  archivedBytes: count('The size of the files in the archive. Omitted if there are none.').optional(),
   recordsPerSecond: currentRate,
 }
 
@@ -166,8 +167,10 @@ function decodePosition(token: string, order: Order): Position {
   return { value: Number(value), name: name! }
 }
 
-function statsJson({ leaders, missingCount, records, hasGaps, sizeBytes, recordsPerSecond }: TopicStats) {
-  const sums = missingCount > 0 ? {} : { records, sizeBytes, recordsPerSecond: rateJson(recordsPerSecond) }
+function statsJson(stats: TopicStats) {
+  const { leaders, missingCount, records, hasGaps, sizeBytes, recordsPerSecond } = stats
+  const sizes = { sizeBytes, archivedBytes: stats.archivedBytes || undefined }
+  const sums = missingCount > 0 ? {} : { records, ...sizes, recordsPerSecond: rateJson(recordsPerSecond) }
   return {
     leaders: leaders.map((leader) => leader?.toString() ?? null),
     ...sums,
@@ -184,6 +187,7 @@ function totalsJson(all: readonly TopicStats[]) {
     records: sum(({ records }) => records),
     ...(all.some(({ hasGaps }) => hasGaps) && { hasGaps: true }),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
+    archivedBytes: sum(({ archivedBytes }) => archivedBytes) || undefined,
     recordsPerSecond: rateJson(sum(({ recordsPerSecond }) => recordsPerSecond)),
   }
 }

@@ -57,6 +57,29 @@ const topicChangeSchema = z
   })
   .openapi('TopicChange')
 
+const partitionArchiveSchema = z
+  .object({
+    archivedBytes: count('The size of the partition’s files in the archive.'),
+    fileCount: count('The number of those files.'),
+    archivedBelow: count('All records below this offset are archived.'),
+    localFrom: count('The records below this offset are only in the archive.'),
+    backlogBytes: count('An estimate of the part of `sizeBytes` that is not archived yet.'),
+    backlogMs: count(
+      'The age of the oldest record that is not archived, or 0. Omitted if unknown.',
+    ).optional(),
+    overdueMs: count(
+      'How long ago that record should have been archived, or 0. Omitted if unknown.',
+    ).optional(),
+    problem: z
+      .string()
+      .optional()
+      .describe('Why reads, uploads or deletions are failing. Omitted once they work again.'),
+    isDamaged: z.boolean().describe('True if the leader has met a missing or corrupt file.'),
+  })
+  .openapi('PartitionArchive', {
+    description: 'Present if the topic has an archive, and the partition’s leader has responded.',
+  })
+
 const partitionSchema = z
   .object({
     partition: partitionNumber,
@@ -89,6 +112,7 @@ const partitionSchema = z
       })
       .openapi('HeldBack', { description: 'Present while open transactions keep records from readers.' })
       .optional(),
+    archive: partitionArchiveSchema.optional(),
   })
   .openapi('Partition')
 
@@ -320,6 +344,7 @@ async function describe({ direct }: RequestContext, topic: Topic): Promise<z.inf
       since: timeText(state.heldBack.sinceMs),
       count: state.heldBack.count,
     },
+    archive: state.archive,
   }))
   const { name, id, config, createdAtMs } = topic
   return { name, id, terms: termsJson(topic), partitions, config, createdAt: timeText(createdAtMs) }

@@ -26,7 +26,9 @@ export interface TopicStats {
   readonly records: number
   /** If true, `records` is an upper bound. */
   readonly hasGaps: boolean
+  /** On the disk of one replica of each partition. */
   readonly sizeBytes: number
+  readonly archivedBytes: number
   readonly recordsPerSecond: number
   /** The records of the last 15 minutes. */
   readonly recentRecords: number

@@ -1,9 +1,10 @@
 import { hasCode } from '../../../base/errors.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
+import { archiveWithinMsOf, localRetentionOf } from '../../../base/topic-settings.ts'
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import type { ArchiveStatus } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
-import { ageLimit, localRetentionOf } from '../retention/retention.ts'
+import { ageLimit } from '../retention/retention.ts'
 import { BlockErasures } from './erasures.ts'
 import { FileUpkeep } from './file-upkeep.ts'
 import { HistoryRetention, type HistoryTrimmer } from './history-retention.ts'
@@ -55,20 +56,23 @@ export class Archiver {
   }
 
   get status(): ArchiveStatus {
-    const { machine, bounds, time, reader } = this.#parts
+    const { machine, bounds, time, reader, config } = this.#parts
     const { list, bytes } = machine.archive
     const { archivedBelow, localStart } = bounds
     const oldestMs = this.#oldest?.offset === archivedBelow ? this.#oldest.appendedAtMs : undefined
-    const isWhole = archivedBelow >= machine.stableOffset
-    const { damage } = reader
+    const isWhole = !config().archive || archivedBelow >= machine.stableOffset
+    const backlogMs = isWhole ? 0 : oldestMs && Math.max(0, Math.round(time.nowMs() - oldestMs))
+    const damage = reader.damage ?? this.upkeep.damage
     return {
       fileCount: list.length,
       archivedBytes: bytes,
       archivedBelow,
       localFrom: localStart,
       backlogBytes: this.#backlogBytes,
-      backlogMs: isWhole ? 0 : oldestMs && Math.max(0, time.nowMs() - oldestMs),
-      problem: this.#task.problem ?? this.upkeep.problem ?? (damage && `${damage.message} ${damage.hint}`),
+      backlogMs,
+      overdueMs: backlogMs && Math.max(0, backlogMs - this.#withinMs),
+      problem: damage ? `${damage.message} ${damage.hint}` : (this.#task.problem ?? this.upkeep.problem),
+      isDamaged: damage !== undefined,
     }
   }
 
@@ -111,10 +115,8 @@ export class Archiver {
     return undefined
   }
 
-  /** The longest that a record waits. It must be archived well before it is due to leave the disks. */
   get #withinMs(): number {
-    const config = this.#parts.config()
-    return Math.min(config.archiveWithinMs, localRetentionOf(config).retentionMs! / 2)
+    return archiveWithinMsOf(this.#parts.config())
   }
 
   /** The backlog at which an upload begins. It is a small part of the local limit, because it takes disk space on top of that. */

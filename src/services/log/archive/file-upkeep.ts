@@ -54,6 +54,12 @@ export class FileUpkeep {
     return this.#deletions.problem ?? this.#comparisons.problem
   }
 
+  /** The error of the last comparison, if a file was missing. The error for an unknown file has no offset. */
+  get damage(): SynodError | undefined {
+    const { error } = this.#comparisons
+    return hasCode(error, 'archive-damaged') && 'nextOffset' in error.facts ? error : undefined
+  }
+
   /** Why the last attempt to delete files has failed. */
   get deletionError(): unknown {
     return this.#deletions.error

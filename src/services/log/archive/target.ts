@@ -33,7 +33,7 @@ export interface ArchiveOptions {
 /** What the archive needs of the cluster's metadata. */
 export interface ArchiveMetadata extends Placements {
   readonly clusterId: string
-  readonly archive: { readonly areDeletionsPaused: boolean }
+  readonly archive: { readonly isInUse: boolean; readonly areDeletionsPaused: boolean }
 }
 
 /** This broker's access to the cluster's folder in the archive, and the limits that all its partitions share (DESIGN.md). */
@@ -62,6 +62,8 @@ export class ArchiveTarget {
   })
   /** The row groups of the blocks that were read last, least recent first. */
   readonly footers = new Map<ArchivedBlock, Promise<readonly RowGroup[]>>()
+  /** How often the store was used. One use can be several requests, such as the pages of a listing. */
+  readonly useCounts = { succeeded: 0, failed: 0 }
   readonly uploadMs: number
   /** The size at which a new block ends. It shrinks after a failed upload, so that a slow link still gets files through in time. */
   fileBytes: number
@@ -127,8 +129,11 @@ export class ArchiveTarget {
         'Start it with the same --archive-target as the other brokers.',
       )
     try {
-      return await requests(store)
+      const result = await requests(store)
+      this.useCounts.succeeded++
+      return result
     } catch (error) {
+      this.useCounts.failed++
       throw error instanceof StoreError ? archiveUnavailable(error.message, error.hint, error) : error
     }
   }

@@ -35,8 +35,12 @@ export interface ArchiveStatus {
   readonly backlogBytes: number
   /** The age of the oldest record that is not archived, or 0 if there is none. Undefined until the leader has looked it up. */
   readonly backlogMs: number | undefined
-  /** Why uploads, deletions or reads are failing. */
+  /** How long ago that record should have been archived, or 0. Undefined like `backlogMs`. */
+  readonly overdueMs: number | undefined
+  /** Why reads, uploads or deletions are failing. */
   readonly problem: string | undefined
+  /** A read or the daily comparison has met a missing or corrupt file, which `problem` then names. */
+  readonly isDamaged: boolean
 }
 
 export interface ArchiveFile extends Omit<BlockExtent, 'plainBytes'> {

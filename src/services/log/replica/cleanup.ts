@@ -2,7 +2,7 @@ import { afterChange } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { BackgroundTask, TaskRunner } from '../../../base/time/background-task.ts'
 import type { SerialQueue } from '../../../base/time/serial-queue.ts'
-import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
+import { cleanupOf, localRetentionOf, type TopicConfig } from '../../../base/topic-settings.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { outOfRange } from '../../../replication/errors.ts'
 import type { DiskReservations } from '../../../replication/routing/disk-reservations.ts'
@@ -11,10 +11,10 @@ import type { ArchiveTarget } from '../archive/target.ts'
 import { Compactor } from '../compaction/compactor.ts'
 import { RoundReservation } from '../compaction/round-reservation.ts'
 import type { Erased, Erasure, RoundParts } from '../compaction/round.ts'
+import type { ArchiveStatus } from '../port/archive.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
 import { RecordMachine } from '../records/record-machine.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
-import { localRetentionOf } from '../retention/retention.ts'
 import { Trimming, type AddTask } from '../retention/trimming.ts'
 import type { CommittedRecords } from './committed-records.ts'
 
@@ -111,6 +111,14 @@ export class Cleanup {
     return this.#tasks.find(({ error }) => error !== undefined)?.problem
   }
 
+  get archiveStatus(): ArchiveStatus | undefined {
+    return this.#hasArchive ? this.archiver?.status : undefined
+  }
+
+  get #hasArchive(): boolean {
+    return this.#config.archive || this.#parts.machine.archive.fileCount > 0
+  }
+
   configure(config: TopicConfig): void {
     this.#config = cleanupOf(config)
     this.trimming.configure(localRetentionOf(config))
@@ -178,7 +186,7 @@ export class Cleanup {
 
   #reportRemovals(): void {
     const { replica, machine, bounds } = this.#parts
-    if (this.#config.archive || machine.archive.fileCount > 0) this.archiver ??= this.#newArchiver()
+    if (this.#hasArchive) this.archiver ??= this.#newArchiver()
     const removals =
       bounds.logStart + machine.rounds.state.active.slot + machine.archive.progress.value.removedAt
     this.#checkedStart = bounds.stored.slot

@@ -18,6 +18,7 @@ import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
 import type { Archiver } from '../archive/archiver.ts'
 import type { ArchiveTarget } from '../archive/target.ts'
+import type { ArchiveStatus } from '../port/archive.ts'
 import type { ArchivedBlocks } from '../records/archived-blocks.ts'
 import { LogBounds } from '../records/log-bounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
@@ -198,6 +199,11 @@ export class Partition implements HostedGroup, Participant {
   /** Undefined if the partition has never had an archive. It works, and knows its status, only at the leader. */
   get archiver(): Archiver | undefined {
     return this.#cleanup.archiver
+  }
+
+  /** Undefined unless this replica leads, and the partition has an archive or still has files. */
+  get archiveStatus(): ArchiveStatus | undefined {
+    return this.replica.isLeader ? this.#cleanup.archiveStatus : undefined
   }
 
   /** A slot that changes whenever a round of compaction, or a new block in the archive, may have removed records. 0 if there was none. */

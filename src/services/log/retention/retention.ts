@@ -1,15 +1,13 @@
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { CHECKPOINTS_MAX, isFurther } from '../../../consensus/paxos/trim/trim.ts'
 import type { Trim } from '../../../consensus/paxos/trim/trim-body.ts'
-import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
+import type { TopicConfig } from '../../../base/topic-settings.ts'
 
 /** Checkpoints divide the retained log into this many segments (docs/explanation/protocol-leaders.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
 /** The log between two checkpoints is at least this many times the size of the state machine, which each checkpoint stores. */
 const LOG_PER_TABLE_BYTES = 4
-
-const LOCAL_RETENTION_MS = 86_400_000
 
 export interface AgedCheckpoint extends Checkpoint {
   /** The time from which the age of the records below it counts, if that is not `lastAppendedAtMs`. */
@@ -98,18 +96,6 @@ export function surplusSurvivorBytes(
 export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentMs: number } | undefined {
   const { ms } = boundsOf(rules, { tableBytes: 0 })
   return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
-}
-
-/** The settings that limit a partition's disks. With an archive, those are the local limits, and they release records instead of trimming. */
-export function localRetentionOf(config: TopicConfig): TopicConfig {
-  if (!config.archive) return cleanupOf(config)
-  return {
-    ...config,
-    cleanup: 'delete',
-    retentionFrom: 'append',
-    retentionMs: config.localRetentionMs ?? Math.min(LOCAL_RETENTION_MS, config.retentionMs ?? Infinity),
-    retentionBytes: config.localRetentionBytes ?? config.retentionBytes,
-  }
 }
 
 export function isSameRetention(one: TopicConfig, other: TopicConfig): boolean {

@@ -139,10 +139,19 @@ export interface Recovery {
   readonly healthyCount: number
   /** The operation that records the recovery. Undefined for a dry run. */
   readonly operation: string | undefined
+  /** Whether deletions in the archive are paused, as they are after a recovery of a cluster that has one. */
+  readonly areDeletionsPaused: boolean
 }
 
 /** The form that both the API and `synod unsafe-recover` show. */
-export function recoveryJson({ lost, metadata, partitions, healthyCount, operation }: Recovery) {
+export function recoveryJson({
+  lost,
+  metadata,
+  partitions,
+  healthyCount,
+  operation,
+  areDeletionsPaused,
+}: Recovery) {
   return {
     lost: lost.map(String),
     metadata: metadata && copyJson(metadata),
@@ -153,6 +162,7 @@ export function recoveryJson({ lost, metadata, partitions, healthyCount, operati
     })),
     healthyCount,
     operation,
+    ...(areDeletionsPaused && { deletionsPaused: true }),
   }
 }
 

@@ -5,6 +5,7 @@ import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/to
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import type { Author } from '../../access/principal.ts'
+import type { ArchiveStatus } from '../../log/port/archive.ts'
 import type { HeldBack } from '../../log/port/transaction.ts'
 
 export interface Topics {
@@ -90,4 +91,6 @@ export interface PartitionState {
   /** Why retention, compaction or an erasure is blocked at a replica. */
   readonly problem?: string
   readonly heldBack?: HeldBack
+  /** Only for a partition with an archive, and only if its leader has responded. */
+  readonly archive?: ArchiveStatus
 }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { brokerId, type GroupId } from '../../../../src/base/ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
+import { recoveryText } from '../../../../src/cli/commands/cluster.ts'
+import { recoveryJson } from '../../../../src/services/metadata/port/operation.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
@@ -132,7 +134,13 @@ test('after an unsafe recovery nothing is deleted until an operator says so, and
   for (const id of [2, 3]) await cluster.kill(id)
   await cluster.open(1)
   const { recovery } = await cluster.until(() => cluster.services(1))
-  await cluster.finish(recovery.run({ isDryRun: false, lost: [brokerId(2), brokerId(3)], by: 'test' }))
+  const done = await cluster.finish(
+    recovery.run({ isDryRun: false, lost: [brokerId(2), brokerId(3)], by: 'test' }),
+  )
+  assert.match(
+    recoveryText(recoveryJson(done) as never, ''),
+    /Deletions in the archive are paused.*\n +synod archive resume$/,
+  )
   await cluster.allReady()
   const { archive, topics } = cluster.ports(1)
   assert.equal(await keysAt(1), '0:a')
