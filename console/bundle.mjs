@@ -81,12 +81,9 @@ async function bundleScripts() {
   const { minifySync } = await import('oxc-minify')
   const parts = await build({
     ...OPTIONS,
-    entryPoints: [
-      'shell/theme.ts',
-      'style/style.css',
-      'style/logo.svg',
-      'docs/pages.css',
-    ].map((path) => `console/${path}`),
+    entryPoints: ['shell/theme.ts', 'style/style.css', 'style/logo.svg', 'docs/pages.css'].map(
+      (path) => `console/${path}`,
+    ),
     loader: { '.svg': 'copy' },
   })
   // The page and its worker share the filter's code. The documentation would share many small chunks, and each costs a request.

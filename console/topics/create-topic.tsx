@@ -13,6 +13,15 @@ import { mistakeIn } from '../ui/settings/values.ts'
 
 export const EXAMPLE_NAME = 'orders'
 
+const KEEP = [
+  [false, 'every record'],
+  [true, 'the latest of each key'],
+] as const
+const OLD = [
+  [false, 'stay on the disks'],
+  [true, 'move to the archive'],
+] as const
+
 export function CreateTopicButton({ onClick }: { onClick: () => void }) {
   // The name is not known yet, so it is enough that the user may manage some topic.
   const pattern = caller.value?.grants.find((grant) => grant.startsWith('manage:'))?.split(':')[1] ?? '*'
@@ -29,8 +38,13 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [count, setCount] = useState('1')
   const [retentionMs, setRetentionMs] = useState<number | null>(null)
   const [isCompacted, setCompacted] = useState(false)
+  const [wantsArchive, setWantsArchive] = useState(false)
+  const archive = wantsArchive && !isCompacted
   const cleanup = retentionMs === null ? ('compact' as const) : ('compact-delete' as const)
-  const body = { partitions: Number(count), config: { retentionMs, ...(isCompacted && { cleanup }) } }
+  const body = {
+    partitions: Number(count),
+    config: { retentionMs, ...(isCompacted && { cleanup }), ...(archive && { archive }) },
+  }
   const isName = TOPIC_NAME.test(topic)
   const create = async (): Promise<void> => {
     await api.PUT('/v1/topics/{topic}', {
@@ -62,20 +76,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
         value={count}
         onChange={setCount}
       />
-      <div class="field">
-        <span>Keep</span>
-        <div>
-          <Segmented
-            label="Keep"
-            options={[
-              [false, 'every record'],
-              [true, 'the latest of each key'],
-            ]}
-            value={isCompacted}
-            onChange={setCompacted}
-          />
-        </div>
-      </div>
+      <ChoiceField label="Keep" options={KEEP} value={isCompacted} onChange={setCompacted} />
       <div class="field">
         <span>Retention</span>
         <SettingInput
@@ -85,7 +86,21 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           onChange={(value) => setRetentionMs(value as number | null)}
         />
       </div>
+      {!isCompacted && (
+        <ChoiceField label="Old records" options={OLD} value={wantsArchive} onChange={setWantsArchive} />
+      )}
     </Confirm>
+  )
+}
+
+function ChoiceField(props: Parameters<typeof Segmented<boolean>>[0]) {
+  return (
+    <div class="field">
+      <span>{props.label}</span>
+      <div>
+        <Segmented {...props} />
+      </div>
+    </div>
   )
 }
 

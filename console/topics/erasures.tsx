@@ -37,7 +37,7 @@ export function Erasures({ topic }: { topic: string }) {
     <Section title="Erase keys">
       <div class="row">
         <p class="grow muted">
-          An erasure removes all records with certain keys from every disk, such as{' '}
+          An erasure removes all records with certain keys from every disk and the archive, such as{' '}
           <a href={docsLink('personal-data')}>those of one person</a>.
         </p>
         <Button look="danger" needs={['manage', { topic }]} onClick={() => setOpen(true)}>

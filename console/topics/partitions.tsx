@@ -3,10 +3,13 @@ import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
 import { boundText, bytesText, countText, UNKNOWN } from '../ui/format.ts'
 import { partitionLink } from '../ui/links.ts'
+import { hasArchive, isFarBehind } from '../../src/base/display/archive-state.ts'
 import { recordsIn } from '../../src/base/display/record-loss.ts'
 import { PAGE_SIZE, Pager } from '../ui/pager.tsx'
 
-export function Partitions({ topic: { name, partitions } }: { topic: Schemas['Topic'] }) {
+export function Partitions({ topic }: { topic: Schemas['Topic'] }) {
+  const { name, partitions } = topic
+  const isArchived = hasArchive(topic)
   const [page, setPage] = useState(0)
   const recordsMax = Math.max(1, ...partitions.map((partition) => recordsIn(partition) ?? 0))
   return (
@@ -22,12 +25,24 @@ export function Partitions({ topic: { name, partitions } }: { topic: Schemas['To
             <td class="share wide-only" />
             <th class="number wide-only">First offset</th>
             <th class="number wide-only">Next offset</th>
-            <th class="number">Size</th>
+            <th class="number">{isArchived ? 'On disk' : 'Size'}</th>
+            {isArchived && (
+              <>
+                <th class="number wide-only">Archived</th>
+                <th class="number wide-only">Backlog</th>
+              </>
+            )}
           </tr>
         </thead>
         <tbody>
           {partitions.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE).map((state) => (
-            <Row key={state.partition} topic={name} state={state} recordsMax={recordsMax} />
+            <Row
+              key={state.partition}
+              topic={name}
+              state={state}
+              recordsMax={recordsMax}
+              isArchived={isArchived}
+            />
           ))}
         </tbody>
       </table>
@@ -40,12 +55,14 @@ function Row({
   topic,
   state,
   recordsMax,
+  isArchived,
 }: {
   topic: string
   state: Schemas['Partition']
   recordsMax: number
+  isArchived: boolean
 }) {
-  const { partition, leader, replicas, inSync } = state
+  const { partition, leader, replicas, inSync, archive } = state
   const records = recordsIn(state)
   const behind = replicas.filter((broker) => inSync?.includes(broker) === false)
   return (
@@ -75,6 +92,14 @@ function Row({
       <td class="number wide-only muted">{countText(state.logStart)}</td>
       <td class="number wide-only muted">{countText(state.highWatermark)}</td>
       <td class="number">{bytesText(state.sizeBytes)}</td>
+      {isArchived && (
+        <>
+          <td class="number wide-only">{bytesText(archive?.archivedBytes)}</td>
+          <td class={`number wide-only ${(archive?.problem ?? isFarBehind(state)) ? 'attention' : 'muted'}`}>
+            {bytesText(archive?.backlogBytes)}
+          </td>
+        </>
+      )}
     </tr>
   )
 }

@@ -1,6 +1,14 @@
+import { archiveTotals } from '../../src/base/display/archive-state.ts'
 import { listText, plural } from '../../src/base/display/words.ts'
 import { inSyncNeeded } from '../../src/base/majority.ts'
-import { cleanupOf, hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
+import {
+  archiveWithinMsOf,
+  cleanupOf,
+  hasKeyIndex,
+  isCompacted,
+  localRetentionOf,
+  type TopicConfig,
+} from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText } from '../ui/format.ts'
 import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../../src/base/display/record-loss.ts'
@@ -24,6 +32,8 @@ function limitsText(config: TopicConfig): string {
 /** If the topic's other settings leave this one without effect, a sentence that says why. */
 export function whyUnused(name: keyof TopicConfig, config: TopicConfig): string | undefined {
   const { cleanup, onFull } = config
+  if (/^(local|archiveWithin)/.test(name))
+    return config.archive ? undefined : 'No effect while archive is off.'
   const keepsAll = cleanup === 'none' || cleanup === 'compact'
   const isUnused = /^(compact|tombstone)/.test(name)
     ? !isCompacted(config)
@@ -40,6 +50,9 @@ export function warningOf(before: TopicConfig, after: TopicConfig): string | und
     before.origin !== null &&
       after.origin === null &&
       'The topic keeps what has been restored so far, and the restore cannot continue.',
+    after.archive &&
+      !before.archive &&
+      'Readers of the archive’s bucket or folder need no grant for these records. The archive cannot be turned off while it has files.',
     compactionWarning(before, after),
     limitsWarning(before, after),
     indexWarning(before, after),
@@ -76,14 +89,32 @@ function limitsWarning(before: TopicConfig, after: TopicConfig): string | undefi
   return `Records ${deleted.join(' or ')} will be deleted. This cannot be undone.`
 }
 
+/** "2.7 MiB", or "2.7 MiB on disk and 1.2 GiB archived". */
+export function sizeText(
+  bytes: number,
+  archivedBytes: number | undefined,
+  isArchived = Boolean(archivedBytes),
+): string {
+  return `${bytesText(bytes)}${isArchived ? ' on disk' : ''}${archivedBytes ? ` and ${bytesText(archivedBytes)} archived` : ''}`
+}
+
+/** When the records of a topic with an archive reach it, and when they leave the disks. */
+export function archivingText(config: TopicConfig): string {
+  if (!config.archive) return 'The archive is off, and gets no new records.'
+  const { retentionMs, retentionBytes } = localRetentionOf(config)
+  const size =
+    retentionBytes === null ? '' : `, or beyond ${amountText('retentionBytes', retentionBytes)} per partition`
+  return `Records are archived within ${amountText('retentionMs', archiveWithinMsOf(config))}. Archived records leave the brokers’ disks at the age of ${amountText('retentionMs', retentionMs!)}${size}, and stay readable.`
+}
+
 /** Describes a topic's size, such as "25,473 records in 6 partitions, 2.7 MiB". */
-function contentsText({ partitions }: Schemas['Topic']): string {
+function contentsText({ partitions, config }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where
   const records = partitions.reduce((sum, partition) => sum + recordsIn(partition)!, 0)
-  const bytes = partitions.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)
+  const { localBytes: bytes = 0, archivedBytes } = archiveTotals(partitions)
   const bound = hasGapsIn(partitions) && records > 0 ? 'Up to ' : ''
-  return `${bound}${plural(records, 'record')} in ${where}${records === 0 ? '' : `, ${bytesText(bytes)}`}`
+  return `${bound}${plural(records, 'record')} in ${where}${records === 0 ? '' : `, ${sizeText(bytes, archivedBytes, config.archive)}`}`
 }
 
 export function summaryOf(topic: Schemas['Topic']): string {

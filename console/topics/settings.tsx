@@ -17,13 +17,15 @@ type SettingName = Exclude<keyof TopicConfig, 'schema'>
 type Subject = SettingName | 'partitions' | 'delete'
 
 const ROWS = topicSettings.names.filter((name) => name !== 'schema')
-const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
+const GROUPS = ['Retention', 'Archive', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
 /** The section of the settings page that shows a setting. Undefined for an internal setting, which is hidden. */
 function groupOf(name: SettingName, { origin }: TopicConfig): (typeof GROUPS)[number] | undefined {
   if (name === 'kafkaSettings' || (name === 'origin' && origin === null)) return undefined
   if (settingOf(name).isFixed) return 'Fixed at creation'
-  if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
+  if (['retentionMs', 'retentionFrom', 'retentionBytes', 'cleanup', 'onFull'].includes(name))
+    return 'Retention'
+  if (/^(archive|local)/.test(name)) return 'Archive'
   if (['keyIndex', 'keyPlacement', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name))
     return 'Keys'
   return ['maxLagMs', 'maxLagSlots', 'minInSync', 'leaderDomains'].includes(name) ? 'Replication' : 'Writes'

@@ -4,7 +4,7 @@ import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
 import { CodeLine } from '../ui/controls.tsx'
-import { bytesText, decimalText } from '../ui/format.ts'
+import { decimalText } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { PageHead } from '../ui/layout.tsx'
 import { transactionsLink } from '../ui/links.ts'
@@ -13,6 +13,7 @@ import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { CreateTopic, CreateTopicButton, EXAMPLE_NAME } from './create-topic.tsx'
+import { sizeText } from './sentences.ts'
 import { TopicTable } from './topic-table.tsx'
 
 const REFRESH_MS = 2_000
@@ -85,7 +86,8 @@ function Totals({ totals }: { totals: Schemas['TopicTotals'] | undefined }) {
   return (
     <>
       {hasGaps && 'Up to '}
-      {plural(records, 'record')} in {plural(partitions, 'partition')}, {bytesText(sizeBytes)}.{' '}
+      {plural(records, 'record')} in {plural(partitions, 'partition')},{' '}
+      {sizeText(sizeBytes, totals.archivedBytes)}.{' '}
       {recordsPerSecond > 0 && `${decimalText(recordsPerSecond)} records arrive per second. `}
       {missingPartitions > 0 && (
         <span class="trouble">

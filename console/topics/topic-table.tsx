@@ -15,6 +15,7 @@ const QUERY_LENGTH_MAX = 6_000
 
 export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'][] }) {
   const history = useHistory(topics.map(({ name }) => name).sort())
+  const hasArchives = topics.some(({ config }) => config.archive)
   return (
     <table class="topic-table">
       <thead>
@@ -26,7 +27,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
           </th>
           <th class="number">Records/s</th>
           <th class="number count">Records</th>
-          <th class="number wide-only">Size</th>
+          <th class="number wide-only">{hasArchives ? 'On disk' : 'Size'}</th>
           <th class="number wide-only">Retention</th>
         </tr>
       </thead>
@@ -51,7 +52,10 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
               </td>
               <td class="number">{boundText(stats?.records, stats?.hasGaps)}</td>
               <td class="number wide-only">{bytesText(stats?.sizeBytes)}</td>
-              <td class="number wide-only muted">{retentionText(config)}</td>
+              <td class="number wide-only muted">
+                {retentionText(config)}
+                {stats?.archivedBytes && <div class="small">{bytesText(stats.archivedBytes)} archived</div>}
+              </td>
             </tr>
           )
         })}

@@ -1,4 +1,5 @@
 import type { ComponentType } from 'preact'
+import { hasArchive, isFarBehind } from '../../src/base/display/archive-state.ts'
 import { hasKeyIndex } from '../../src/base/topic-settings.ts'
 import { may } from '../api/caller.ts'
 import { fullBrokers } from '../api/cluster.ts'
@@ -13,6 +14,7 @@ import { PageHead } from '../ui/layout.tsx'
 import { docsLink, ROOT, topicLink } from '../ui/links.ts'
 import { view, type ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
+import { Archive } from './archive.tsx'
 import { Partitions } from './partitions.tsx'
 import { stoppedText, summaryOf } from './sentences.ts'
 import { Settings } from './settings.tsx'
@@ -42,6 +44,8 @@ const TABS: readonly Tab[] = [
   { id: 'schedules', title: 'Schedules', Content: TopicSchedules },
 
   { id: 'partitions', title: 'Partitions', Content: Partitions },
+
+  { id: 'archive', title: 'Archive', Content: Archive, isShown: hasArchive },
 
   { id: 'groups', title: 'Consumer groups', short: 'Groups', Content: TopicGroups },
 
@@ -94,6 +98,13 @@ function Summary({ topic }: { topic: LoadedTopic }) {
           <span class="attention">
             This topic is being <a href={docsLink('backup')}>restored</a> from {topic.config.origin}, and
             accepts no other records.
+          </span>{' '}
+        </>
+      )}
+      {topic.partitions.some((each) => each.archive?.problem ?? isFarBehind(each)) && (
+        <>
+          <span class="attention">
+            <a href={topicLink(topic.name, { tab: 'archive' })}>The archive</a> needs attention.
           </span>{' '}
         </>
       )}

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { stoppedText, summaryOf, warningOf, whyUnused } from '../../console/topics/sentences.ts'
+import {
+  archivingText,
+  stoppedText,
+  summaryOf,
+  warningOf,
+  whyUnused,
+} from '../../console/topics/sentences.ts'
 import { foundText } from '../../console/schedules/schedule-page.ts'
 import { heldBackText, transactionsText } from '../../console/records/transaction-text.ts'
 import { countLoss, isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/display/record-loss.ts'
@@ -31,6 +37,30 @@ test('a number outside its bounds is explained in the same units', () => {
   assert.equal(mistakeIn('retentionBytes', 1e6), 'The minimum is 1 MiB.')
   assert.equal(mistakeIn('maxLagSlots', Number.NaN), 'Enter a whole number.')
   assert.equal(mistakeIn('retentionMs', null), undefined)
+})
+
+test('an archived topic shows both sizes and its effective limits, and its size limit counts the files', async () => {
+  const archive = {
+    archivedBytes: 8 * 2 ** 20,
+    fileCount: 2,
+    archivedBelow: 9,
+    localFrom: 9,
+    backlogBytes: 0,
+    isDamaged: false,
+  }
+  const plain = topicOf([LED], { archive: true, localRetentionMs: 600_000 })
+  const topic = { ...plain, partitions: plain.partitions.map((each) => ({ ...each, archive })) }
+  assert.match(summaryOf(topic), /partition, 1.5\u00a0KiB on disk and 8.0\u00a0MiB archived, kept forever/)
+  assert.match(
+    archivingText(topic.config),
+    /within 5 minutes\. .* at the age of 10 minutes, and stay readable/,
+  )
+  assert.equal(whyUnused('localRetentionMs', configOf({})), 'No effect while archive is off.')
+  const lowering = { kind: 'settings', config: { retentionBytes: 2 * 2 ** 20 } } as const
+  const lossOf = async (each: typeof plain) =>
+    lossText(await countLoss(each, lowering, 0, () => assert.fail()))
+  assert.equal(await lossOf(topic), 'This deletes about 750 of 1,000 records.')
+  assert.equal(await lossOf(plain), 'This may delete records: 1 partition cannot be counted now.')
 })
 
 test('the summary names only limits that delete records, and no sum that is unknown', () => {
@@ -63,7 +93,8 @@ test('a compacted topic says what it keeps, and a change to compaction or the in
   assert.match(warningOf(indexed, plain)!, /key-index-required/)
   assert.equal(warningOf(compacted, { ...compacted, retentionMs: 1_000, keyIndex: true }), undefined)
   assert.equal(valueText('compactAfterMs', 0), '0 ms')
-  const unused = (config: TopicConfig) => topicSettings.names.filter((name) => whyUnused(name, config))
+  const unused = (config: TopicConfig) =>
+    topicSettings.names.filter((name) => whyUnused(name, config)?.includes('cleanup'))
   assert.deepEqual(unused(compacted), ['retentionMs', 'retentionBytes'])
   assert.deepEqual(unused({ ...compacted, onFull: 'reject' }), ['retentionMs'])
   assert.deepEqual(unused(plain), ['compactAfterMs', 'compactWithinMs', 'tombstoneMs'])
