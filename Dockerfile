@@ -17,7 +17,7 @@ COPY --from=build /source/package /usr/lib/synod
 # A new volume takes its owner from the folder that it is mounted on.
 RUN ln -s /usr/lib/synod/dist/synod/main.js /usr/local/bin/synod \
  && useradd --uid 10001 --user-group --no-create-home --home-dir /data --shell /usr/sbin/nologin synod \
- && install -d -o synod -g synod -m 700 /data /etc/synod
+ && install -d -o synod -g synod -m 700 /data /etc/synod /archive
 USER 10001:10001
 # The default data folder is ./data.
 WORKDIR /

@@ -25,6 +25,12 @@ x-settings: &settings
   # Kafka clients in other containers use the first port, and those on the host the second.
   SYNOD_KAFKA_PORT: 9092
   SYNOD_KAFKA_SECOND_PORT: 9094
+  # Topics with 'archive' keep old records in a shared volume. For S3, set these in .env before the first such topic.
+  SYNOD_ARCHIVE_TARGET: ${ARCHIVE_TARGET:-/archive}
+  AWS_ACCESS_KEY_ID: ${ARCHIVE_ACCESS_KEY_ID:-}
+  AWS_SECRET_ACCESS_KEY: ${ARCHIVE_SECRET_ACCESS_KEY:-}
+  AWS_REGION: ${ARCHIVE_REGION:-}
+  AWS_ENDPOINT_URL: ${ARCHIVE_ENDPOINT_URL:-}
 
 x-broker: &broker
   <<: *container
@@ -63,7 +69,7 @@ services:
       SYNOD_KAFKA_ADVERTISED: broker-1:9092
       SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19092
     ports: ['127.0.0.1:8080:8080', '127.0.0.1:19092:9094']
-    volumes: ['data-1:/data', 'secrets:/etc/synod:ro']
+    volumes: ['data-1:/data', 'archive:/archive', 'secrets:/etc/synod:ro']
 
   broker-2:
     <<: *broker
@@ -74,7 +80,7 @@ services:
       SYNOD_KAFKA_ADVERTISED: broker-2:9092
       SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19093
     ports: ['127.0.0.1:8081:8080', '127.0.0.1:19093:9094']
-    volumes: ['data-2:/data', 'secrets:/etc/synod:ro']
+    volumes: ['data-2:/data', 'archive:/archive', 'secrets:/etc/synod:ro']
 
   broker-3:
     <<: *broker
@@ -85,7 +91,7 @@ services:
       SYNOD_KAFKA_ADVERTISED: broker-3:9092
       SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19094
     ports: ['127.0.0.1:8082:8080', '127.0.0.1:19094:9094']
-    volumes: ['data-3:/data', 'secrets:/etc/synod:ro']
+    volumes: ['data-3:/data', 'archive:/archive', 'secrets:/etc/synod:ro']
 
   # Runs only on request. It keeps no log, so the API key appears only on your terminal.
   first-key:
@@ -101,4 +107,4 @@ services:
     volumes: ['secrets:/etc/synod:ro']
     command: [api-key, create, ops, --grant, admin]
 
-volumes: { ca: {}, secrets: {}, data-1: {}, data-2: {}, data-3: {} }
+volumes: { ca: {}, secrets: {}, data-1: {}, data-2: {}, data-3: {}, archive: {} }

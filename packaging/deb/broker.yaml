@@ -5,6 +5,10 @@ dataFolder: /var/lib/synod
 clusterSecretFile: /etc/synod/secret
 # After the first start, add clusterId with the id that 'synod cluster' shows. Without its disk, the broker then forms no new cluster.
 
+# Where topics with 'archive' keep old records. Put the AWS_* variables into /etc/synod/broker.env, unless this machine has a role.
+# For a shared folder instead, add ReadWritePaths with 'systemctl edit synod'.
+# archive: { target: s3://bucket/prefix }
+
 # For a cluster of several machines, do this before the first start:
 #
 # 1. Give each broker its own brokerId.

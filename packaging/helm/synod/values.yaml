@@ -44,6 +44,18 @@ apply:
   # Such as --prune and --yes.
   extraArgs: []
 
+# Where topics with 'archive' keep their old records (docs/guides/archive-operations.md).
+archive:
+  # s3://bucket/prefix, or a folder such as /archive.
+  target: ''
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without one, the brokers use the role of their serviceAccount.
+  existingSecret: ''
+  region: ''
+  # The URL of another provider than Amazon, such as https://minio.example.org:9000.
+  endpoint: ''
+  # For a folder: a PersistentVolumeClaim with the mode ReadWriteMany, which each broker mounts at the target.
+  existingClaim: ''
+
 # A CronJob that runs 'synod backup create' (docs/guides/backup.md).
 backup:
   # s3://bucket/prefix, or a folder such as /backup. Without a target, there is no CronJob.
@@ -127,6 +139,7 @@ serviceAccount:
   create: true
   # Default: the name of the release, or 'default' if the chart creates no account.
   name: ''
+  # Such as eks.amazonaws.com/role-arn, for the archive. The platform mounts the role's token itself.
   annotations: {}
 # An existing account for the brokers. It replaces serviceAccount.
 serviceAccountName: ''

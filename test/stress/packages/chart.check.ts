@@ -48,6 +48,7 @@ const OTHER_VALUES = [
     `replicas=5,oneBrokerPerNode=false,storage.className=fast,podAnnotations.team=a,podLabels.team=b,image.digest=${DIGEST}`,
     'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
     'backup.target=s3://bucket/log,backup.existingSecret=aws,backup.keep=7',
+    'archive.target=s3://bucket/old,archive.existingSecret=keys,archive.region=eu-west-1,archive.endpoint=https://minio:9000',
     'kafka.enabled=true,kafka.advertised=log.example.org:9092',
     'kafka.second.enabled=true,kafka.second.service.type=LoadBalancer,kafka.second.service.loadBalancerSourceRanges[0]=10.0.0.0/8',
     'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
@@ -57,6 +58,8 @@ const OTHER_VALUES = [
 ]
 
 const BACKUP_TO_FOLDER = ['--set', 'backup.target=/backup,backup.existingClaim=backups']
+
+const ARCHIVE_IN_FOLDER = ['--set', 'archive.target=/archive,archive.existingClaim=shared']
 
 const APPLY = ['--set-json', JSON.stringify({ apply: { file: 'topics:\n  declared:\n' } })]
 
@@ -133,6 +136,28 @@ check('the CronJob for backups exists only with a target, and needs its credenti
     assert.ok(JSON.stringify(template).includes(text), text)
 })
 
+check('the archive gets its target, and its keys, its role or its volume', (t) => {
+  assert.doesNotMatch(render(t, ...IMAGE), /archive|AWS_/)
+  assert.throws(() => render(t, ...IMAGE, '--set', 'archive.target=/archive'), /archive\.existingClaim/)
+  assert.throws(() => render(t, ...IMAGE, '--set', 'archive.target=bucket'), /archive.target/)
+  const resources = resourcesOf(t, ...OTHER_VALUES, '--set', 'extraEnvFrom[0].secretRef.name=more')
+  const settings = resources.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === 'log')!
+  assert.match(settings.data['broker.yaml']!, /^archive:\n +target: s3:\/\/bucket\/old$/m)
+  const container = resources.find(({ kind }) => kind === 'StatefulSet')!.spec.template.spec.containers[0]!
+  const { AWS_REGION, AWS_ENDPOINT_URL } = variablesOf(container, { labels: {} }, resources)
+  assert.deepEqual(
+    [AWS_REGION, AWS_ENDPOINT_URL, Reflect.get(container, 'envFrom')],
+    ['eu-west-1', 'https://minio:9000', [{ secretRef: { name: 'keys' } }, { secretRef: { name: 'more' } }]],
+  )
+  const withRole = render(
+    t,
+    ...IMAGE,
+    '--set',
+    'archive.target=s3://bucket,serviceAccount.annotations.role-arn=arn',
+  )
+  assert.match(withRole, /annotations: \{"role-arn":"arn"\}/)
+})
+
 check("the setting memory follows the pod's limit, and may not exceed it", (t) => {
   const memoryWith = (values: string) => /memory: (\w+B)$/m.exec(render(t, ...IMAGE, '--set', values))?.[1]
   assert.equal(memoryWith('resources.limits.memory=2.5Gi'), `${budgetWithin(2.5 * 2 ** 30) / 2 ** 20}MiB`)
@@ -151,7 +176,7 @@ check('the rendered objects match the schemas of Kubernetes', (t) => {
     const { status, stdout } = spawnSync(pythonTool('kubernetes-validate'), args, { encoding: 'utf8' })
     return { status, stdout }
   }
-  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER, ...APPLY)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
+  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER, ...ARCHIVE_IN_FOLDER, ...APPLY)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
   assert.deepEqual(validate(objects), { status: 0, stdout: '' })
   assert.notEqual(validate(objects.replace('podManagementPolicy', 'podPolicy')).status, 0)
 })
@@ -159,7 +184,7 @@ check('the rendered objects match the schemas of Kubernetes', (t) => {
 check(
   "the chart's pods form a closed cluster, the command in its notes prints the first key, and its Jobs take a backup and apply a file",
   async (t) => {
-    const resources = resourcesOf(t, ...BACKUP_TO_FOLDER, ...APPLY)
+    const resources = resourcesOf(t, ...BACKUP_TO_FOLDER, ...ARCHIVE_IN_FOLDER, ...APPLY)
     const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet')!
     const container = spec.template.spec.containers[0]!
     const { args, ports, readinessProbe, volumeMounts } = container
@@ -170,11 +195,15 @@ check(
 
     const projected = volumeFolder(t, spec.template.spec.volumes[0]!, resources)
     const claims = new Map(ids.map((id) => [id, volumeFolder(t, { name: 'data' }, [])]))
+    const shared = new Map([
+      ['archive', volumeFolder(t, { name: 'archive' }, [])],
+      ['settings', projected],
+    ])
     const run = (id: string, command: readonly string[], more: Record<string, string> = {}) => {
       const variables = variablesOf(container, { labels: { 'apps.kubernetes.io/pod-index': id } }, resources)
       const mounts = volumeMounts.map(({ name, mountPath, readOnly }) => {
         return {
-          source: name === 'data' ? claims.get(id)! : projected,
+          source: shared.get(name) ?? claims.get(id)!,
           target: mountPath,
           isReadOnly: readOnly === true,
         }
@@ -202,8 +231,11 @@ check(
     const firstKey = /-- (synod api-key create .*) >/.exec(notes)![1]!.split(' ')
     const client = (command: readonly string[]) =>
       run('1', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.crt' })
-    await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
-      run('1', firstKey),
+    await assertClosedAndWorking(
+      client,
+      ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`],
+      () => run('1', firstKey),
+      { archive: true },
     )
     const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
     assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 API key/)

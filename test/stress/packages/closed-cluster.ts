@@ -12,11 +12,15 @@ export function fetchCommand(url: string, init: RequestInit = {}): string[] {
   return ['node', '-e', `${call}.then(async (r) => console.log(r.status, await r.text()))`]
 }
 
-/** The cluster is closed before it has a key. With the first key, a record written at one URL can be read at the other. */
+/**
+ * The cluster is closed before it has a key. With the first key, a record written at one URL can be read at the other. `config` is for the
+ * topic: brokers accept `archive` only if they share a writable target.
+ */
 export async function assertClosedAndWorking(
   run: RunClient,
   [writeUrl, readUrl]: readonly [string, string],
   createApiKey: () => Started | Promise<Started>,
+  config: object = {},
 ): Promise<void> {
   const send = (url: string, path: string, init: RequestInit): Promise<string> =>
     outputOf(run(fetchCommand(`${url}/v1/topics/orders${path}`, init)))
@@ -25,7 +29,7 @@ export async function assertClosedAndWorking(
   assert.match(output, /^synod_key_\w+\n$/)
   const headers = { Authorization: `Bearer ${output.trim()}`, 'Content-Type': 'application/json' }
   const topic = await within(PATIENCE_MS, async () => {
-    const answer = await send(writeUrl, '', { method: 'PUT', headers, body: '{}' })
+    const answer = await send(writeUrl, '', { method: 'PUT', headers, body: JSON.stringify({ config }) })
     assert.match(answer, /^20[01] /)
     return answer
   })

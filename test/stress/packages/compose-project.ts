@@ -75,8 +75,11 @@ export async function checkComposeProject(t: TestContext, image: Image): Promise
   await Promise.all(brokers.map((name) => until(name, 'service_healthy')))
   const client = (command: readonly string[]) =>
     run('first-key', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.pem' })
-  await assertClosedAndWorking(client, ['https://localhost:8080', 'https://broker-3:8080'], () =>
-    up('first-key'),
+  await assertClosedAndWorking(
+    client,
+    ['https://localhost:8080', 'https://broker-3:8080'],
+    () => up('first-key'),
+    { archive: true },
   )
 
   // A later `up` must keep the secret and the CA.

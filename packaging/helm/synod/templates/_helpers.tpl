@@ -98,6 +98,9 @@ public:
   tls: { certFile: /etc/synod/tls.crt, keyFile: /etc/synod/tls.key }
 internal: { host: 0.0.0.0 }
 management: { host: 0.0.0.0, port: 9090 }
+{{- with .Values.archive.target }}
+archive: { target: {{ quote . }} }
+{{- end }}
 seeds:
 {{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
   - {{ $id }}={{ $.Release.Name }}-{{ $id }}.{{ include "synod.domain" $ }}:9080

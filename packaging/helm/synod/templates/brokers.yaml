@@ -1,5 +1,7 @@
 {{- $selector := dict "matchLabels" (include "synod.selector" . | fromYaml) }}
 {{- $readsNode := and .Values.zoneFromNode (not .Values.settings.failureDomain) }}
+{{- $archive := .Values.archive }}
+{{- $archivesToFolder := hasPrefix "/" $archive.target }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -85,8 +87,16 @@ spec:
             - name: SYNOD_FAILURE_DOMAIN
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             {{- end }}
+            {{- with $archive.region }}
+            - { name: AWS_REGION, value: {{ quote . }} }
+            {{- end }}
+            {{- with $archive.endpoint }}
+            - { name: AWS_ENDPOINT_URL, value: {{ quote . }} }
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          envFrom: {{ toJson .Values.extraEnvFrom }}
+          {{- $envFrom := .Values.extraEnvFrom | default list }}
+          {{- with $archive.existingSecret }}{{ $envFrom = prepend $envFrom (dict "secretRef" (dict "name" .)) }}{{ end }}
+          envFrom: {{ toJson $envFrom }}
           ports:
             - { name: public, containerPort: 8080 }
             - { name: internal, containerPort: 9080 }
@@ -111,6 +121,9 @@ spec:
             {{- if $readsNode }}
             - { name: zone, mountPath: /run/synod, readOnly: true }
             {{- end }}
+            {{- if $archivesToFolder }}
+            - { name: archive, mountPath: {{ quote $archive.target }} }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
@@ -123,6 +136,10 @@ spec:
             sources:
               - serviceAccountToken: { path: token }
               - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+        {{- end }}
+        {{- if $archivesToFolder }}
+        - name: archive
+          persistentVolumeClaim: { claimName: {{ required "An archive in a folder needs archive.existingClaim." $archive.existingClaim | quote }} }
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
