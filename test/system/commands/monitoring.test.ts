@@ -27,7 +27,9 @@ test('metrics and doctor show the traffic and the health of real brokers', async
   await t.test(
     'every metric and condition that the alerts, the dashboard and the manual name exists',
     async () => {
-      const manual = readFileSync('docs/guides/monitoring.md', 'utf8')
+      const manual = ['monitoring', 'archive-operations']
+        .map((page) => readFileSync(`docs/guides/${page}.md`, 'utf8'))
+        .join('\n')
       const queries = [...alertRules(), ...dashboardQueries()].map(({ expr }) => expr).join('\n')
       const known = new Set((await scrape()).match(/(?<=^# TYPE )\S+/gm))
       const named = `${queries}\n${manual}`.match(/\bsynod_\w+[a-z]\b/g) ?? []
