@@ -2059,7 +2059,7 @@ paths:
       tags:
         - tools
       summary: Give up a damaged or unknown file of the archive
-      description: Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records for good. An intact file is refused. Needs `manage:{topic}`.
+      description: Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted

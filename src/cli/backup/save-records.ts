@@ -110,7 +110,7 @@ export class PartitionSaver {
     this.#sinceMs ??= startMs
   }
 
-  /** Keeps those blocks of the previous backup for which the log's archive can vouch. Returns false if it cannot. */
+  /** Keeps those blocks of the previous backup whose history the log's archive confirms. Returns false if it confirms none. */
   async #keepArchivedBlocks(saved: SavedPartition): Promise<boolean> {
     if (saved.archived === undefined) return false
     const { history, below } = saved.archived

@@ -74,29 +74,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
       timeoutMs: config.produceTimeoutMs,
       requireWritable,
     })
-    const port: Log = {
-      // Deliberately not async, which would cost every append another promise and three microtasks.
-      append(request) {
-        try {
-          requireWritable()
-          rejectInternalTopic(request.topic.name)
-        } catch (error) {
-          return Promise.reject(error as Error)
-        }
-        return ownWrites.append(request, request.conditions === undefined ? log : keys)
-      },
-      read: async (request) =>
-        counted(
-          traffic,
-          request,
-          await (request.selection === undefined ? ownWrites : selected).read(request),
-        ),
-      resolve: ownWrites.resolve.bind(ownWrites),
-      finalEnd: log.finalEnd.bind(log),
-      producers: log.producers.bind(log),
-      leaderOf: log.leaderOf.bind(log),
-      readableReplicas: log.readableReplicas.bind(log),
-    }
+    const port = logPort({ log, ownWrites, keys, selected }, traffic, requireWritable)
     const trim = async (topic: Topic, partition: number, beforeOffset: number) => {
       rejectInternalTopic(topic.name)
       return ownWrites.trim(topic, partition, beforeOffset)
@@ -124,6 +102,38 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
       pools: () => [batches.loads, batches.openings, scanner.queue, ...archiveQueues].map(({ pool }) => pool),
       describeMetrics: (metrics) => describeArchiveMetrics(metrics, node, target),
     } satisfies RunningService
+  }
+}
+
+/** Sends each append and read to the layer that its options need. */
+function logPort(
+  {
+    log,
+    ownWrites,
+    keys,
+    selected,
+  }: { log: PartitionLog; ownWrites: OwnWritesLog; keys: KeyLog; selected: SelectedReads },
+  traffic: Traffic,
+  requireWritable: () => void,
+): Log {
+  return {
+    // Deliberately not async, which would cost every append another promise and three microtasks.
+    append(request) {
+      try {
+        requireWritable()
+        rejectInternalTopic(request.topic.name)
+      } catch (error) {
+        return Promise.reject(error as Error)
+      }
+      return ownWrites.append(request, request.conditions === undefined ? log : keys)
+    },
+    read: async (request) =>
+      counted(traffic, request, await (request.selection === undefined ? ownWrites : selected).read(request)),
+    resolve: ownWrites.resolve.bind(ownWrites),
+    finalEnd: log.finalEnd.bind(log),
+    producers: log.producers.bind(log),
+    leaderOf: log.leaderOf.bind(log),
+    readableReplicas: log.readableReplicas.bind(log),
   }
 }
 

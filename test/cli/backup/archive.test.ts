@@ -35,7 +35,7 @@ test('a backup reads through the archive, and a restore archives again or does w
   assert.equal(await bare.exported('orders'), exported)
 })
 
-test('a backup reuses blocks for which only the archive can still vouch @long', async (t) => {
+test('a backup reuses blocks whose history only the archive can still confirm @long', async (t) => {
   const { source, fresh, backUp, restore, manifest } = await startBackupScene(t, {
     flags: { 'archive.target': tempDir(t) },
   })

@@ -1,18 +1,25 @@
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 
+import { eventually } from '../../support/eventually.ts'
+import { launchBroker } from '../../support/served-broker.ts'
 import { call, json, produce } from '../api.ts'
 
-/** Recorded data folders, each with what its broker served. They are never changed: a new version adds one. */
+/** Each recording has the folders `data`, `archive` and `backup`, and what its broker served. They are never changed: a new version adds one. */
 export const RECORDINGS = 'test/system/upgrade/recordings'
 
 const PRODUCER = { 'Producer-Id': 'loader', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
+
+export function launchRecorded(folder: string) {
+  return launchBroker(join(folder, 'data'), ['--archive-target', join(folder, 'archive')])
+}
 
 /** The request that a recording holds under a producer's sequence number. */
 export function produceNumbered(url: string) {
   return produce(url, 'logs', 'numbered', PRODUCER)
 }
 
-/** Creates, changes and deletes topics, and stores every form of record and a trim. */
+/** Creates, changes and deletes topics, and stores every form of record, a trim, and records that are only in the archive. */
 export async function fill(url: string): Promise<void> {
   const records = [
     { key: 'ada', value: { amount: 12 }, headers: { trace: 'a' } },
@@ -27,6 +34,8 @@ export async function fill(url: string): Promise<void> {
     ['logs', json('PUT', {})],
     ['orders', json('PATCH', { partitions: 3, config: { cleanup: 'none' } })],
     ['orders/batches', json('POST', { records })],
+    ['history', json('PUT', { config: { archive: true, localRetentionMs: 1_000 } })],
+    ['history/batches', json('POST', { records })],
     ['logs/records', json('POST', 'trimmed')],
     ['logs/records', json('POST', 'kept')],
     ['logs/partitions/0/trim', json('POST', { beforeOffset: 1 })],
@@ -35,6 +44,9 @@ export async function fill(url: string): Promise<void> {
     assert.ok((await call(url, `/v1/topics/${path}`, init)).status < 300, path)
   assert.equal((await produceNumbered(url)).status, 201)
   for (const mode of ['ordered', 'queue']) await fillGroup(url, mode)
+  await eventually(async () =>
+    assert.match(JSON.stringify((await call(url, '/v1/topics/history')).body), /"localFrom":4\b/),
+  )
 }
 
 /** Leaves one record done, one parked and one leased. */

@@ -75,7 +75,7 @@ export interface paths {
         put?: never;
         /**
          * Give up a damaged or unknown file of the archive
-         * @description Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records for good. An intact file is refused. Needs `manage:{topic}`.
+         * @description Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. Needs `manage:{topic}`.
          */
         post: operations["repairFile"];
         delete?: never;

@@ -162,7 +162,7 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Give up a damaged or unknown file of the archive',
       description:
         'Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose ' +
-        'records for good. An intact file is refused.',
+        'records permanently. An intact file is refused.',
       request: {
         params: partitionParams,
         body: {

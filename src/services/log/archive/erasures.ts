@@ -63,7 +63,8 @@ export class BlockErasures {
         recordCount: 0,
         askedAtMs,
       })
-      return void replica.wake()
+      replica.wake()
+      return undefined
     }
     search.askedAtMs = askedAtMs
     if (search.isDone === true) return search.recordCount

@@ -93,7 +93,7 @@ export interface ArchiveFiles {
   /** A page of the partition's files, in the order of their offsets. With `verifies`, errors include 'archive-unavailable'. */
   files(ref: PartitionRef, query: FileQuery): Promise<FilePage>
   /**
-   * Replaces a damaged file, or deletes one that the log does not know. Either can lose records for good.
+   * Replaces a damaged file, or deletes one that the log does not know. Either can lose records permanently.
    * Errors: 'not-found', 'invalid-field' if the file is intact, 'archive-unavailable'.
    */
   repair(ref: PartitionRef, name: string): Promise<RepairedFile>

@@ -114,7 +114,7 @@ export class ArchiveChecks implements ArchiveAdmin {
         'archive-in-use',
         `Partition ${partition} of '${topic.name}' has its records below offset ${archivedBelow} in the archive.`,
         {
-          hint: `To give them up for good: ${sh`synod topic trim ${topic.name} --partition ${partition} --before ${archivedBelow}`}`,
+          hint: `To give them up permanently: ${sh`synod topic trim ${topic.name} --partition ${partition} --before ${archivedBelow}`}`,
         },
       )
     }

@@ -15,8 +15,8 @@ import { write } from '../keyed-records.ts'
 
 export const MIB = 1024 * 1024
 /** Records leave the disks after about two seconds. */
-export const QUICK = { archive: true, localRetentionMs: 2_000, archiveWithinMs: 1_000 } as const
-export const UPLOAD_MS = 4_000
+const QUICK = { archive: true, localRetentionMs: 2_000, archiveWithinMs: 1_000 } as const
+const UPLOAD_MS = 4_000
 
 /** A bucket whose faults a test switches on. */
 export class Bucket extends MemoryObjectStore {
