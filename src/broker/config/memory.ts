@@ -18,7 +18,7 @@ const READER_BYTES = 3 * 1024
 /** The smallest size of the batch cache. A quarter of it holds the newest batches, and the largest batch must fit there. */
 const BATCH_CACHE_BYTES_MIN = 16 * MIB
 
-/** Memory for the files that are built for the archive. A file has at most a quarter of it, before its last row group. */
+/** Memory for the files that are built for the archive. A file has at most a quarter of it, before its last two row groups. */
 const ARCHIVE_BYTES = { min: 8 * MIB, max: 128 * MIB }
 
 /** The limit of each cache, queue and buffer, in bytes unless noted. */

@@ -39,12 +39,12 @@ export class DamagedBlockError extends Error {
 
 export const PARQUET_MAGIC = Buffer.from('PAR1')
 
-/** Builds one block from the consecutive segments of a partition. It holds only the encoded file, and the segments of one row group. */
+/** Builds one block from the consecutive segments of a partition. The codec encodes one row group while the caller reads the next. */
 export class BlockBuilder {
   /** The offset at which the next segment must begin. */
   next: number
   plainBytes = 0
-  /** The size of the file so far. */
+  /** The size of the file so far, without those two row groups. */
   bytes = PARQUET_MAGIC.length
   readonly #codec: BlockCodec
   readonly #from: number
@@ -52,6 +52,7 @@ export class BlockBuilder {
   readonly #groups: RowGroup[] = []
   #waiting: Segment[] = []
   #waitingBytes = 0
+  #encoding: ReturnType<BlockCodec['encodeGroup']> | undefined
 
   constructor(codec: BlockCodec, from: number) {
     this.#codec = codec
@@ -71,6 +72,7 @@ export class BlockBuilder {
 
   async finish(): Promise<{ readonly file: Buffer<ArrayBuffer>; readonly facts: BlockFacts }> {
     if (this.#waitingBytes > 0) await this.#endGroup()
+    await this.#takeEncoded()
     const groups = this.#groups
     const footer = await this.#codec.encodeFooter(groups)
     const file = Buffer.concat([...this.#parts.splice(0), footer])
@@ -89,10 +91,19 @@ export class BlockBuilder {
   }
 
   async #endGroup(): Promise<void> {
+    await this.#takeEncoded()
     const segments = Buffer.concat(this.#waiting.map(({ bytes }) => bytes))
     this.#waiting = []
     this.#waitingBytes = 0
-    const { group, bytes } = await this.#codec.encodeGroup(segments, this.bytes)
+    this.#encoding = this.#codec.encodeGroup(segments, this.bytes)
+    // The next call gets the error, unless the caller gives the block up.
+    this.#encoding.catch(() => {})
+  }
+
+  async #takeEncoded(): Promise<void> {
+    if (this.#encoding === undefined) return
+    const { group, bytes } = await this.#encoding
+    this.#encoding = undefined
     this.#groups.push(group)
     this.#parts.push(bytes)
     this.bytes += bytes.length

@@ -4,7 +4,11 @@ import { parquetMetadata, parquetReadObjects } from 'hyparquet'
 import { ByteWriter } from 'hyparquet-writer/src/bytewriter.js'
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js'
 import { parquetHeader } from 'hyparquet/src/column.js'
-import { DamagedBlockError } from '../../../../src/services/log/blocks/block.ts'
+import {
+  BlockBuilder,
+  DamagedBlockError,
+  ROW_GROUP_BYTES,
+} from '../../../../src/services/log/blocks/block.ts'
 import { columnsOfSegments, haveSameRecords } from '../../../../src/services/log/blocks/columns.ts'
 import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
 import { segmentsOf } from '../../../../src/services/log/port/copy.ts'
@@ -200,4 +204,19 @@ test('a forged row group or footer is either damaged, or has well-formed records
   const lists = Buffer.from(`19${'f980808f0e'.repeat(200)}0000000050415231`, 'hex')
   lists.writeUInt32LE(lists.length - 8, lists.length - 8)
   await assert.rejects(PARQUET.decodeFooter(lists), /nested too deeply/)
+})
+
+test('a builder takes the next row group while one is encoded, and then reports its failure', async () => {
+  const failures: ((error: Error) => void)[] = []
+  const encodeGroup = () => new Promise<never>((_, reject) => failures.push(reject))
+  const builder = new BlockBuilder({ ...PARQUET, encodeGroup }, 0)
+  const value = Buffer.alloc(ROW_GROUP_BYTES)
+  const add = (offset: number) =>
+    builder.add(packSegments(offset, offset + 1, [sampleRecord(offset, { value })]))
+  await add(0)
+  await add(1)
+  const third = add(2)
+  assert.equal(failures.length, 1)
+  failures[0]!(new Error('The thread has failed.'))
+  await assert.rejects(third, /The thread has failed/)
 })
