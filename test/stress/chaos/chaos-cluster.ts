@@ -51,6 +51,8 @@ export interface ChaosClusterOptions {
   readonly domains?: readonly string[]
   /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
+  /** A program that takes the place of the `synod` command. */
+  readonly main?: string
 }
 
 /** A broker exit that the test did not cause. */
@@ -95,6 +97,7 @@ export class ChaosCluster {
       hasKafkaPort = false,
       domains,
       flags = {},
+      main = MAIN,
     }: ChaosClusterOptions,
     ports: readonly number[],
     certificates: TestCertificates | undefined,
@@ -127,7 +130,7 @@ export class ChaosCluster {
         kafkaAddress: `127.0.0.1:${port(id, 3)}`,
         args: [
           ...processOptionsFor(Object.entries(settings).flat()).execArgv,
-          MAIN,
+          main,
           'serve',
           '--ready-json',
           ...Object.entries(settings).flat(),

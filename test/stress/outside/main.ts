@@ -1,5 +1,7 @@
 import { parseArgs } from 'node:util'
 
+import { checkArchiveFaults } from './archive/bad-input.ts'
+import { checkArchive, FULL_SIZE, SMALL_SIZE } from './archive/check.ts'
 import { checkWithAutobahn } from './autobahn/check.ts'
 import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
@@ -24,7 +26,10 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   runtimes: checkWithRuntimes,
   proxies: checkWithProxies,
   prometheus: checkWithPrometheus,
-  s3: checkWithS3,
+  's3-backup': checkWithS3,
+  's3-archive': () => checkArchive(SMALL_SIZE),
+  's3-faults': checkArchiveFaults,
+  archive: () => checkArchive(FULL_SIZE),
   tls: checkTls,
   jws: checkWithJwsVectors,
   gitleaks: checkWithGitleaks,
