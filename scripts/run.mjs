@@ -44,6 +44,10 @@ const PROGRAMS = {
       'bench/security/access',
       'what a key adds to a produce, and whether the time of a rejection reveals anything',
     ],
+    archive: [
+      'bench/archive/main',
+      'a topic with an archive against a plain one: producing, cold reads, a replaced broker, and memory',
+    ],
     backup: [
       'bench/storage/backup',
       'MB/s of a backup and of its restore, and the time of an incremental backup',

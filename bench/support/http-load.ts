@@ -4,7 +4,8 @@ export interface HttpLoad {
   readonly url: string
   /** If given, the requests go to these URLs of the same server in turn. */
   readonly urls?: readonly string[]
-  readonly body: Uint8Array
+  /** Several bodies are sent in turn. */
+  readonly body: Uint8Array | readonly Uint8Array[]
   readonly contentType: string
   /** Concurrent requests, one per connection. */
   readonly inFlight: number
@@ -27,7 +28,9 @@ export interface HttpLoadResult {
  */
 export async function httpLoad(load: HttpLoad): Promise<HttpLoadResult> {
   const { hostname, port } = new URL(load.url)
-  const requests = (load.urls ?? [load.url]).map((url) => requestBytes({ ...load, url }))
+  const requests = (load.urls ?? [load.url]).flatMap((url) =>
+    [load.body].flat().map((body) => requestBytes({ ...load, url, body })),
+  )
   let sentCount = 0
   const request = () => requests[sentCount++ % requests.length]!
   const latencies: number[] = []
@@ -62,7 +65,7 @@ export function requestBytes({
   body,
   contentType,
   key,
-}: Pick<HttpLoad, 'url' | 'body' | 'contentType'> & { readonly key?: string }): Buffer {
+}: Pick<HttpLoad, 'url' | 'contentType'> & { readonly body: Uint8Array; readonly key?: string }): Buffer {
   const { hostname, pathname, search } = new URL(url)
   const authorization = key === undefined ? '' : `authorization: Bearer ${key}\r\n`
   const head = `POST ${pathname}${search} HTTP/1.1\r\nhost: ${hostname}\r\n${authorization}content-type: ${contentType}\r\ncontent-length: ${body.length}\r\n\r\n`
