@@ -190,19 +190,14 @@ class Broker implements RunningBroker {
     })
     this.done.catch(() => {})
     const bootId = randomUUID()
-    const { target } = config.archive
-    const transport = buildTransport(config, {
-      bootId,
-      clusterId: () => store.identity.clusterId,
-      logger,
-      secrets,
-    })
+    const clusterId = () => store.identity.clusterId
+    const transport = buildTransport(config, { bootId, clusterId, logger, secrets })
     this.#composition = new Composition({
       config,
       store,
       transport,
       secrets: secrets.cluster,
-      archive: { store: target === undefined ? undefined : openObjectStore(target), codec: this.#codec },
+      archive: { store: archiveStoreOf(config), codec: this.#codec },
       describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
       folderStamp: () => folderStamp(config.dataFolder),
       paceReads: (cost, turn) => READER_SCHEDULER.enter(cost, turn),
@@ -393,6 +388,10 @@ function monitorController({ services }: Composition): Ticker {
       if (!isCallFailure(error)) throw error
     })
   })
+}
+
+function archiveStoreOf({ archive: { target } }: BrokerConfig) {
+  return target === undefined ? undefined : openObjectStore(target)
 }
 
 /** Whether an operator must fix this error. Such errors are not bugs, so they are logged without a stack trace. */

@@ -146,12 +146,7 @@ export function defineRecordCalls(
       run: async (revision, { group, timeoutMs }) =>
         registry.leading(group, Partition).sealing.finalEnd(revision, timeoutMs),
     }),
-    archivedTime: calls.define({
-      name: 'archived-time',
-      request: jsonCodec(z.int().nonnegative()),
-      effect: 'read-only',
-      run: (offset, { group }) => archivedTimeOf(registry.leading(group, Partition), offset),
-    }),
+    archivedTime: defineArchivedTime(calls, registry),
     producers: calls.define({
       name: 'producers',
       request: jsonCodec(z.null()),
@@ -194,6 +189,15 @@ function defineFindReceipt(calls: CallTable, registry: Registry) {
     effect: 'read-only',
     run: async ({ batch, acks }, { group, timeoutMs }) =>
       (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,
+  })
+}
+
+function defineArchivedTime(calls: CallTable, registry: Registry) {
+  return calls.define({
+    name: 'archived-time',
+    request: jsonCodec(z.int().nonnegative()),
+    effect: 'read-only',
+    run: (offset, { group }) => archivedTimeOf(registry.leading(group, Partition), offset),
   })
 }
 

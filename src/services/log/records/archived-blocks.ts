@@ -151,7 +151,8 @@ export class ArchivedBlocks {
     this.progress.set({ ...this.progress.value, changedAt: slot })
   }
 
-  #plan({ kind: _, basis, ...facts }: Extract<ArchiveStep, { kind: 'plan' }>, at: StepContext): void {
+  #plan(step: Extract<ArchiveStep, { kind: 'plan' }>, at: StepContext): void {
+    const { kind: _kind, basis, ...facts } = step
     // A block that was read before records were removed would bring them back.
     const isStale = basis < this.progress.value.changedAt || facts.from < at.logStart
     if (this.planned !== undefined || isStale || !this.#fits(facts, at)) return
