@@ -7,7 +7,7 @@ import type { BlockExtent, BlockFacts } from '../port/archive.ts'
 import { segmentsOf, type Segment } from '../port/copy.ts'
 
 /** A row group ends with the segment that reaches this size. A reader loads and decodes a whole row group. */
-const ROW_GROUP_BYTES = 1024 * 1024
+export const ROW_GROUP_BYTES = 1024 * 1024
 
 /** The row groups of a block cover its range without holes, unless it has no records and so no row group. */
 export interface RowGroup extends BlockExtent, ByteRange {
