@@ -10,7 +10,7 @@ import { CommandError, EXIT } from '../../src/cli/process/errors.ts'
 import { PARQUET } from '../../src/services/log/blocks/parquet.ts'
 import { Violation } from '../sim/harness/judge.ts'
 import { MemoryObjectStore } from '../support/memory/object-store.ts'
-import { sleep, type Run } from './stage.ts'
+import { CREATION_OBSTACLES, isExplainedDamage, sleep, type Run } from './stage.ts'
 
 /** The code of `synod backup`, with a target in memory. */
 export class Backups {
@@ -41,6 +41,7 @@ export class Backups {
       this.#id = id
     } catch (error) {
       if (error instanceof CommandError && error.exitCode === EXIT.tryAgain) return
+      if (isProblemWith(error, 'archive-damaged') && isExplainedDamage(this.#run.target, error.problem)) return
       throw error
     }
     this.savedAtMs = startMs
@@ -59,8 +60,7 @@ export class Backups {
     const plan = await planRestore(job, backup, { retention: 'keep', replicationFactor })
     const [failed] = (await restoreTopics(restoring, plan)).failed
     if (failed === undefined) return
-    // An operator may be draining a broker.
-    if (!isProblemWith(failed.error, 'not-enough-brokers')) throw failed.error
+    if (!CREATION_OBSTACLES.some((code) => isProblemWith(failed.error, code))) throw failed.error
     await sleep(500)
     await this.restore()
   }

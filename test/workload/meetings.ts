@@ -1,4 +1,4 @@
-import { EXCLUSIVE, FEATURES, type Feature } from './plan.ts'
+import { canMeet, FEATURES, type Feature } from './plan.ts'
 
 /** For each topic of one run, the features that were seen to have an effect on it. */
 export type Effects = Map<string, Set<Feature>>
@@ -6,7 +6,7 @@ export type Effects = Map<string, Set<Feature>>
 const PAIRS = FEATURES.flatMap((one, index) =>
   FEATURES.slice(0, index)
     .map((other) => [one, other] as const)
-    .filter((pair) => !pair.every((feature) => EXCLUSIVE.includes(feature))),
+    .filter(canMeet),
 )
 
 /** Counts the runs in which two features had an effect on the same topic. */

@@ -29,9 +29,13 @@ export interface Entry {
   isScheduled?: boolean
   /** When an erasure that covers it has ended. */
   erasedAtMs?: number | undefined
+  /** As the first reader has got it. */
+  timestamp?: string | undefined
   /** It was sent to an earlier generation of its topic. */
   isInherited?: boolean
 }
+
+export type SeenRecord = Omit<SynodRecord, 'timestamp'> & { readonly timestamp?: string }
 
 export interface Cleanup {
   readonly retentionMs: number | null
@@ -98,7 +102,8 @@ export class Model {
       const erasedAtMs = (entry.erasedAtMs ?? Infinity) < (savedAtMs ?? 0) ? entry.erasedAtMs : undefined
       const kept = isSettled ? entry.fate : 'unknown'
       const fate = savedAtMs === undefined && (isSettled || entry.isScheduled) ? 'absent' : kept
-      next.add({ ...entry, fate, offset, erasedAtMs, expected: undefined, isInherited: true })
+      const timestamp = offset === undefined || savedAtMs === undefined ? undefined : entry.timestamp
+      next.add({ ...entry, fate, offset, timestamp, erasedAtMs, expected: undefined, isInherited: true })
     }
     if (savedAtMs === undefined) return next
     for (const job of this.handled) next.handled.add(job)
@@ -141,8 +146,8 @@ export class Model {
   }
 
   /** `askedAtMs` is when the read began, if that is known. */
-  saw(record: Omit<SynodRecord, 'timestamp'>, askedAtMs = -Infinity): Entry {
-    const { topic, partition, offset } = record
+  saw(record: SeenRecord, askedAtMs = -Infinity): Entry {
+    const { topic, partition, offset, timestamp } = record
     const value = bytesOf(record as SynodRecord)
     const text = value === undefined ? JSON.stringify(record.value) : Buffer.from(value).toString()
     const id = (text as string | undefined)?.replace(/^\["(.*)"\]$/, '$1').trimEnd() ?? record.headers?.['id']
@@ -162,6 +167,9 @@ export class Model {
     )
     if (entry.isScheduled) this.#met(topic, 'schedules')
     this.settle(entry, 'stored', offset)
+    if (timestamp === undefined || mayRepeat(entry) || this.isClosed) return entry
+    entry.timestamp ??= timestamp
+    this.demand(timestamp === entry.timestamp, 'record', `${id} has the times ${entry.timestamp} and ${timestamp}`)
     return entry
   }
 

@@ -21,11 +21,19 @@ export const FEATURES = [
   'copies',
   'closing',
   'schemas',
+  'archive',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
 /** Conditions need the key index, which fixes the number of partitions. */
-export const EXCLUSIVE: readonly Feature[] = ['conditions', 'added-partitions']
+const EXCLUSIVE: readonly Feature[] = ['conditions', 'added-partitions']
+/** A topic with an archive can have neither compaction nor the key index. */
+const NOT_WITH_ARCHIVE: readonly Feature[] = ['compaction', 'conditions']
+
+export function canMeet(pair: readonly Feature[]): boolean {
+  if (pair.includes('archive')) return !pair.some((feature) => NOT_WITH_ARCHIVE.includes(feature))
+  return !pair.every((feature) => EXCLUSIVE.includes(feature))
+}
 
 /**
  * What goes wrong at a client. The response to a request is `lost`, or the request arrives `late`, after its retry. A worker
@@ -61,10 +69,20 @@ export interface Plan {
   readonly rebalanceRate: number
 }
 
+/** With an archive, the writers get this head start, so that consumers find the first records only there. */
+export function consumerDelayOf({ features }: Plan): number {
+  return features.includes('archive') ? 2_000 : 0
+}
+
 export function drawPlan(random: Random): Plan {
   const share = random.pick([0.25, 0.4, 0.6])
   const excluded = random.pick(EXCLUSIVE)
-  const features = FEATURES.filter((feature) => random.chance(share) && feature !== excluded)
+  const hasArchive = random.fork('archive').chance(0.25)
+  const features = FEATURES.filter((feature) =>
+    feature === 'archive'
+      ? hasArchive
+      : random.chance(share) && feature !== excluded && !(hasArchive && NOT_WITH_ARCHIVE.includes(feature)),
+  )
   return {
     features,
     durationMs: 3_000,

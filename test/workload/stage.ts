@@ -8,17 +8,22 @@ import { Violation } from '../sim/harness/judge.ts'
 import type { Random } from '../support/random.ts'
 import type { Effects } from './meetings.ts'
 import type { Entry, Model } from './model.ts'
-import type { Feature, Mishap, Plan } from './plan.ts'
+import { consumerDelayOf, type Feature, type Mishap, type Plan } from './plan.ts'
 
 const RETRY_MS = 100
 const TRY_MS = 4_000
 /** A request that the client has given up arrives at most this late. */
 export const LATE_MS_MAX = 600
 const LARGE_BYTES = 70_000
+/** A short last block of the archive is replaced by a longer one, until it has a few of these records. */
+const MEDIUM = { bytes: 3_000, every: 4 }
 /** Longer than any fault, and than the growing pauses of the brokers' own retries. */
 const PATIENCE_MS = 150_000
 /** After waiting this long for progress, a run asks for a healthy cluster. Nothing promises progress without a majority. */
 const FAULTY_WAIT_MS = 30_000
+
+/** An operator may be draining a broker. A new archive needs all brokers, and its store. */
+export const CREATION_OBSTACLES = ['not-enough-brokers', 'archive-not-ready'] as const
 
 /** All that the workload knows of its world. The brokers are simulated, or real processes. */
 export interface Target {
@@ -31,6 +36,10 @@ export interface Target {
   readonly patienceMs?: number
   /** Starts no new fault until `ended` settles. The simulator needs no such pause, because its faults end by themselves. */
   pauseFaults?(ended: Promise<void>): void
+  /** Whether an injected fault explains the text of an 'archive-damaged'. */
+  explainsDamage?(text: string): boolean
+  /** Undefined once all records are only in the archive. Only the simulator can tell. */
+  whyNotArchived?(): string | undefined
 }
 
 /** What all generations of the topics share. */
@@ -60,6 +69,10 @@ export class Failure {
     this.isDefinite =
       error instanceof SynodProblem ? error.problem.sideEffects === 'none' : !error.mayHaveArrived
   }
+}
+
+export function isExplainedDamage(target: Target, { code, detail = '' }: Pick<Problem, 'code' | 'detail'>) {
+  return code === 'archive-damaged' && target.explainsDamage?.(detail) === true
 }
 
 export function sleep(delayMs: number): Promise<void> {
@@ -99,6 +112,16 @@ export class Stage {
 
   met(topic: string, feature: Feature): void {
     this.run.effects.get(topic)!.add(feature)
+  }
+
+  get consumerDelayMs(): number {
+    return consumerDelayOf(this.plan)
+  }
+
+  /** Calls `start` when consumers are to begin. */
+  startConsumer(start: () => unknown): unknown {
+    if (this.consumerDelayMs === 0) return start()
+    return this.spawn('late consumer', () => sleep(this.consumerDelayMs).then(start), true)
   }
 
   /** Nothing goes wrong at a client after the load has ended. */
@@ -183,7 +206,9 @@ export class Stage {
   recordOf({ id, key, partition, isTombstone }: Entry, mayBeLarge = false) {
     if (isTombstone) return { key, partition, headers: { id } }
     const isLarge = mayBeLarge && this.random.chance(this.plan.largeRate)
-    const text = id.padEnd(isLarge ? LARGE_BYTES : 0)
+    // This is not random, because a retry must send the same record.
+    const isMedium = this.has('archive') && Number(id.slice(1)) % MEDIUM.every === 0
+    const text = id.padEnd(isLarge ? LARGE_BYTES : isMedium ? MEDIUM.bytes : 0)
     return this.has('schemas') ? { key, partition, value: [text] } : { key, partition, text }
   }
 
@@ -204,6 +229,7 @@ export class Stage {
       if (!(error instanceof SynodProblem)) throw error
       const { code, retryable } = error.problem
       if (code === 'topic-closed' && this.has('closing')) return new Failure(error)
+      if (isExplainedDamage(this.run.target, error.problem)) return new Failure(error)
       if (code !== 'internal' && (retryable || code === 'outcome-unknown' || expected.includes(code)))
         return new Failure(error)
       throw new Violation('rejection', `a correct client got ${JSON.stringify(error.problem)}`)
@@ -274,7 +300,8 @@ export class Stage {
   /** Faults can delay a backup for long. The load goes on meanwhile, but ever more slowly. */
   get #slowness(): number {
     this.#loadingSinceMs ??= performance.now()
-    return Math.max(1, (performance.now() - this.#loadingSinceMs) / this.plan.durationMs) ** 2
+    const durationMs = this.plan.durationMs + this.consumerDelayMs
+    return Math.max(1, (performance.now() - this.#loadingSinceMs) / durationMs) ** 2
   }
 
   endLoad(): Promise<void> {

@@ -2,6 +2,7 @@ import type { Schemas } from 'synod-client/api'
 import type { Random } from '../support/random.ts'
 import { setClosed, startCloser } from './actors/closer.ts'
 import { startCopiers } from './actors/copiers.ts'
+import { noteArchive, startHistorian } from './actors/historian.ts'
 import { deleteKafkaGroup, startKafka } from './actors/kafka.ts'
 import { checkNoIntruder, startOperators } from './actors/operators.ts'
 import { checkOldCursor, readEverything, startReaders, type Reader } from './actors/readers.ts'
@@ -12,7 +13,7 @@ import { Backups } from './backups.ts'
 import type { Effects } from './meetings.ts'
 import { Model, type Cleanup } from './model.ts'
 import type { Feature, Plan } from './plan.ts'
-import { Failure, LATE_MS_MAX, sleep, Stage, type Run, type Target } from './stage.ts'
+import { CREATION_OBSTACLES, Failure, LATE_MS_MAX, sleep, Stage, type Run, type Target } from './stage.ts'
 
 const RETENTION_MS = 2_500
 /** No wrong clock makes a partition forget an idempotency key. */
@@ -54,6 +55,11 @@ export class Workload implements Run {
     this.#stage = new Stage(this, model)
   }
 
+  /** The model of the present generation of the topics. */
+  get model(): Model {
+    return this.#stage.model
+  }
+
   /** Rejects with the first violation. Otherwise it deletes its topics at the end. */
   run(): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -93,15 +99,17 @@ export class Workload implements Run {
     }
     // A backup may have caught the topic while it was closed.
     if (stage.has('closing')) await setClosed(stage, false)
-    await startWorkers(stage)
+    await stage.startConsumer(() => startWorkers(stage))
     startWriters(stage)
     startOperators(stage)
-    if (stage.has('copies')) startCopiers(stage, this.#copy!)
+    if (stage.has('copies')) stage.startConsumer(() => startCopiers(stage, this.#copy!))
+    if (stage.has('archive')) startHistorian(stage)
     if (stage.has('closing')) startCloser(stage)
     if (stage.has('schedules')) startSchedules(stage)
     if (stage.has('kafka-transactions') || stage.has('kafka-groups')) startKafka(stage)
     const readers = startReaders(stage)
     this.onLoading()
+    if (stage.has('archive')) await sleep(stage.consumerDelayMs)
     const ending = sleep(durationMs)
     if (isBackedUp) {
       for (let count = 0; count < 2 || this.#backups.savedAtMs === undefined; count++) {
@@ -144,6 +152,10 @@ export class Workload implements Run {
       const undone = jobs.find((job) => !model.isDone(job, present))
       return undone === undefined ? model.whyIncomplete(present) : `the job ${undone} has no output`
     }
+    if (stage.has('archive')) {
+      await stage.until(() => this.target.whyNotArchived?.())
+      for (const topic of this.topics) await noteArchive(stage, stage.connect(), topic)
+    }
     for (const url of this.target.urls) await stage.until(() => whyUnfinished(url))
     if (stage.has('revocations')) await checkNoIntruder(stage)
     await stage.stop()
@@ -169,6 +181,7 @@ export class Workload implements Run {
         keyIndex: director.has('conditions') && topic === director.inputs,
         keyPlacement: director.has('added-partitions') ? 'free' : 'checked',
         schema: director.has('schemas') ? { type: 'array', items: { pattern: '^\\S+ *$' } } : null,
+        ...(director.has('archive') && { archive: true, localRetentionMs: 1_000 }),
       } as const
       await this.#put(topic, { partitions: this.plan.partitions, config })
     }
@@ -179,8 +192,7 @@ export class Workload implements Run {
     const { replicationFactor } = this.target
     const body = { ...spec, ...(replicationFactor && { replicationFactor }) }
     const create = () => api.PUT(TOPIC, { params: { path: { topic } }, body })
-    // An operator may be draining a broker.
-    while ((await this.#director.insist(create, 'not-enough-brokers')) instanceof Failure) await sleep(500)
+    while ((await this.#director.insist(create, ...CREATION_OBSTACLES)) instanceof Failure) await sleep(500)
   }
 
   /** Waits until every broker knows the present topics. A broker that is behind would serve the former ones. */

@@ -1,6 +1,9 @@
 import { SynodError } from '../../../src/base/errors.ts'
 import { SCHEDULES_TOPIC } from '../../../src/base/topic.ts'
 import { Replica } from '../../../src/replication/replica/replica.ts'
+import { ArchiveTarget } from '../../../src/services/log/archive/target.ts'
+import { ARCHIVE_PAGE } from '../../../src/services/log/archive/uploads.ts'
+import { ROW_GROUP } from '../../../src/services/log/blocks/block.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
 import { PartitionLog } from '../../../src/services/log/partition-log.ts'
 import { ENDED_TRANSACTIONS } from '../../../src/services/log/port/participation.ts'
@@ -13,6 +16,7 @@ import type { BrokersContext } from '../brokers/context.ts'
 import { OWN_TOPIC_PREFIX } from '../brokers/oracles/settled.ts'
 import { crash, type Fault, type FaultTools } from '../harness/faults.ts'
 import { replaced, together, wrapping } from '../harness/mutant.ts'
+import { drawStoreFaults, type StoreFaults } from './archive-store.ts'
 
 type Tools = FaultTools<BrokersContext, SimulatedBroker>
 
@@ -23,7 +27,7 @@ export interface AimedFaults {
   readonly leaderCrashEveryMs: number
   readonly deposeEveryMs: number
   readonly wrongClockEveryMs: number
-  /** A leader dies just after it has proposed a step of compaction, or a restored segment. */
+  /** A leader dies just after it has proposed a step of compaction or of the archive, or a restored segment. */
   readonly stepCrashRate: number
   /** A round of compaction has room for this many keys. */
   readonly roundKeysMax: number
@@ -31,6 +35,9 @@ export interface AimedFaults {
   readonly repeatRate: number
   /** Participants remember only one ended transaction. The rules assume that no marker is that late. */
   readonly isForgetful: boolean
+  readonly store: StoreFaults
+  /** The archive reads, and ends a row group or a file, after a few records. */
+  readonly hasTinyBlocks: boolean
 }
 
 export function drawAimedFaults(random: Random, { features }: Plan): AimedFaults {
@@ -44,6 +51,8 @@ export function drawAimedFaults(random: Random, { features }: Plan): AimedFaults
     roundKeysMax: random.pick([3, Infinity]),
     repeatRate: random.pick([0, 0.1]),
     isForgetful: random.chance(0.3),
+    store: drawStoreFaults(random),
+    hasTinyBlocks: random.chance(0.5),
   }
 }
 
@@ -101,6 +110,12 @@ function setClock({ context, random, note }: Tools): void {
   victim.crash()
   victim.start()
 }
+
+export const installTinyBlocks = together(
+  () => replaced(ARCHIVE_PAGE as { recordsMax: number }, 'recordsMax', () => 3),
+  () => replaced(ROW_GROUP, 'bytes', () => 2_000),
+  wrapping(ArchiveTarget, 'noteUpload', (_, target) => () => void (target.fileBytes = 2_000)),
+)
 
 /** Installs the faults that strike inside the brokers' code. Returns the function that removes them. */
 export function installInnerFaults(context: BrokersContext, aimed: AimedFaults, random: Random): () => void {

@@ -7,7 +7,7 @@ import { isParticipant } from '../../../src/services/transactions/marker-sender.
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { Random } from '../../support/random.ts'
 import type { Effects } from '../../workload/meetings.ts'
-import { drawPlan, type Plan } from '../../workload/plan.ts'
+import { consumerDelayOf, drawPlan, type Plan } from '../../workload/plan.ts'
 import { Workload } from '../../workload/workload.ts'
 import type { BrokerProcess, SimulatedBroker } from '../brokers/broker/broker.ts'
 import { rejectionOf } from '../brokers/broker/connection.ts'
@@ -21,7 +21,9 @@ import { beginFaults } from '../harness/faults.ts'
 import { Violation } from '../harness/judge.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
 import { PROGRESS_MAX_MS, type RunOptions } from '../harness/runner.ts'
-import { drawAimedFaults, installInnerFaults, timedFaults } from './faults.ts'
+import { ArchiveOracle } from './archive-oracle.ts'
+import { SimulatedStore } from './archive-store.ts'
+import { drawAimedFaults, installInnerFaults, installTinyBlocks, timedFaults } from './faults.ts'
 import type { WorkloadMutant } from './mutants/mutant.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 import { virtualizeProcess } from './virtual-process.ts'
@@ -57,14 +59,19 @@ export async function simulate(
       installInnerFaults(context, aimed, random.fork('inner faults')),
       virtualizeProcess(context.queue, random.fork('process')),
     )
+    const store = plan.features.includes('archive') ? new SimulatedStore(context, aimed.store, random.fork('store')) : undefined
+    const oracle = store && new ArchiveOracle(context, store, () => workload?.model)
+    if (store !== undefined && aimed.hasTinyBlocks) endings.push(installTinyBlocks())
     for (const broker of context.brokers.values()) {
+      if (store !== undefined) broker.openArchive = () => store.open(broker)
       broker.setClockWrongBy(0)
       broker.onListening = (process) => openGateways(context, network, broker, process)
     }
     let state: 'starting' | 'loading' | 'over' = 'starting'
     const run = async () => {
       workload = new Workload(
-        await targetOf(clients, random),
+        {
+...(await targetOf(clients, random)), explainsDamage: (text) => store?.namesFlipped(text) === true, whyNotArchived: () => oracle?.whyNotAtRest() },
         plan,
         random.fork('actors'),
         OWN_TOPIC_PREFIX.slice(0, -1),
@@ -84,10 +91,11 @@ export async function simulate(
             state === 'starting' ? 'the workload does not start' : undefined,
           )
         beginFaults(timedFaults(aimed), context, random.fork('faults'), injected)
+        store?.beginOutages()
       },
       async finish() {
         await runner.until(RUN_MAX_MS, () => (state === 'over' ? undefined : 'the workload does not end'))
-        await runner.until(PROGRESS_MAX_MS, () => whyNotSwept(context), 'idle')
+        await runner.until(PROGRESS_MAX_MS, () => whyNotSwept(context) ?? oracle?.whyNotEmpty(), 'idle')
       },
     }
   }
@@ -106,7 +114,8 @@ export async function simulate(
   }
 }
 
-function drawSwarm(random: Random, { features, durationMs }: Plan): BrokersSwarm {
+function drawSwarm(random: Random, plan: Plan): BrokersSwarm {
+  const { features, durationMs } = plan
   const base = drawBrokersSwarm(random)
   const rarer = Object.entries(base).filter(([name]) => name.endsWith('EveryMs'))
   const generations = 1 + features.filter((each) => each === 'restore' || each === 'recreation').length
@@ -116,7 +125,7 @@ function drawSwarm(random: Random, { features, durationMs }: Plan): BrokersSwarm
     // A transaction takes a dozen steps. On a slow network, few would get through before the faults end.
     ...(random.chance(0.8) && FAST_IO),
     brokerCount: Math.min(base.brokerCount, random.pick([3, 3, 3, 5])),
-    faultPhaseMs: generations * (durationMs + 1_000),
+    faultPhaseMs: generations * (durationMs + consumerDelayOf(plan) + 1_000),
     exchangeMs: Math.max(base.exchangeMs, 2_000),
     // The simulator's own clients only probe. Queues have room for large records, and the model relies on the clocks.
     producerCount: 0,

@@ -70,7 +70,8 @@ const WRONGS_MAX = 50
 /** Starts a cluster, injects faults under load, heals it, and checks the history of all clients. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   mkdirSync(options.folder, { recursive: true })
-  const cluster = await ChaosCluster.start(options)
+  const archive = options.hasWorkload === true && { '--archive-target': join(options.folder, 'archive') }
+  const cluster = await ChaosCluster.start({ ...options, flags: { ...archive, ...options.flags } })
   const run = new ChaosRun(options, cluster)
   try {
     // The workload revokes keys, and the first key closes a cluster.

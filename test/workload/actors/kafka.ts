@@ -37,6 +37,7 @@ interface Seat {
   /** Set while it believes that it owns partition 0 of the inputs. */
   claim?: { readonly memberId: string; readonly generationId: number } | undefined
   wantsGroup: boolean
+  readonly joinsAtMs: number
   latest?: KafkaClient
   /** When the latest successful InitProducerId without a previous epoch began. */
   fencedBeforeMs: number
@@ -57,6 +58,7 @@ export function startKafka(stage: Stage): void {
   const seats = ['a', 'b'].map((name): Seat => ({
     id: `${stage.inputs}-${name}`,
     wantsGroup: false,
+    joinsAtMs: performance.now() + stage.consumerDelayMs,
     fencedBeforeMs: 0,
   }))
   if (stage.has(GROUP)) stage.groups.set(GROUP, ({ partition }) => partition === 0)
@@ -143,6 +145,8 @@ class KafkaClient {
   async #turn(): Promise<boolean> {
     const [stage, seat] = [this.#stage, this.#seat]
     if (!stage.has(GROUP)) return this.#transact([], undefined)
+    if (performance.now() < seat.joinsAtMs)
+      return !stage.has('kafka-transactions') || this.#transact([], undefined)
     if (seat.wantsGroup || this.#seats.every(({ claim }) => claim === undefined)) await this.#takeGroup()
     const { claim } = seat
     if (claim === undefined) return true

@@ -1,6 +1,5 @@
-import type { SynodRecord } from 'synod-client'
 import { recordsIn } from '../../api/kafka/support/record-batches.ts'
-import type { Entry } from '../model.ts'
+import type { Entry, SeenRecord } from '../model.ts'
 import { Failure, type Client, type Stage } from '../stage.ts'
 
 const TRIMMED = 'offset-trimmed'
@@ -24,7 +23,7 @@ export class Reader {
     this.topic = topic
   }
 
-  got(record: SynodRecord, askedAtMs?: number): void {
+  got(record: SeenRecord, askedAtMs?: number): void {
     const { partition, offset } = record
     const topic = this.#source
     this.#stage.model.passed({ topic, partition, from: this.nextOffsets[partition] ?? 0, next: offset })
@@ -73,7 +72,7 @@ export function startReaders(stage: Stage): ReadonlyMap<string, Reader> {
   stage.spawn('subscriber', async () => {
     while (!stage.signal.aborted) await stage.attempt(subscribe(), TRIMMED).then(() => stage.rest(200))
   })
-  if (stage.has('kafka-transactions')) stage.repeat('Kafka reader', 1_000, () => fetchOnce(stage))
+  if (stage.has('kafka-transactions') || stage.has('archive')) stage.repeat('Kafka reader', 1_000, () => fetchOnce(stage))
   return readers
 }
 
@@ -81,9 +80,11 @@ export function startReaders(stage: Stage): ReadonlyMap<string, Reader> {
 async function fetchOnce(stage: Stage): Promise<void> {
   const [topic, link] = [stage.anyTopic(), stage.connectKafka()]
   const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1024 * 1024 }]
+  // A Fetch gets archived records only if it waits for them.
+  const wait = stage.has('archive') && { minBytes: 1, maxWaitMs: 500 }
   const response = await link.call(
     'Fetch',
-    { isolationLevel: READ_COMMITTED, topics: [{ topic, partitions }] },
+    { isolationLevel: READ_COMMITTED, ...wait, topics: [{ topic, partitions }] },
     12,
   )
   link.close()
@@ -93,7 +94,7 @@ async function fetchOnce(stage: Stage): Promise<void> {
   )) {
     if (isControl) continue
     const content = value === null ? { headers: { id: String(headers[0]?.[1]) } } : { text: String(value) }
-    reader.got({ topic, partition: 0, offset, timestamp: '', key: String(key), ...content })
+    reader.got({ topic, partition: 0, offset, key: String(key), ...content })
   }
 }
 

@@ -6,8 +6,8 @@ import type { ByteRange } from '../../../base/object-store/store.ts'
 import type { BlockExtent, BlockFacts } from '../port/archive.ts'
 import { segmentsOf, type Segment } from '../port/copy.ts'
 
-/** A row group ends with the segment that reaches this size. A reader loads and decodes a whole row group. */
-export const ROW_GROUP_BYTES = 1024 * 1024
+/** A row group ends with the segment that reaches this size. A reader loads and decodes a whole row group. The simulator lowers it. */
+export const ROW_GROUP = { bytes: 1024 * 1024 }
 
 /** The row groups of a block cover its range without holes, unless it has no records and so no row group. */
 export interface RowGroup extends BlockExtent, ByteRange {
@@ -62,7 +62,7 @@ export class BlockBuilder {
   async add(segments: readonly Segment[]): Promise<void> {
     for (const segment of segments) {
       // A gap stays with the records before it, so that no row group is empty.
-      if (segment.recordCount > 0 && this.#waitingBytes >= ROW_GROUP_BYTES) await this.#endGroup()
+      if (segment.recordCount > 0 && this.#waitingBytes >= ROW_GROUP.bytes) await this.#endGroup()
       this.#waiting.push(segment)
       if (segment.recordCount > 0) this.#waitingBytes += segment.bytes.length
       this.plainBytes += segment.bytes.length

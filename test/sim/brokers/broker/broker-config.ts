@@ -4,6 +4,8 @@ import type { BrokerId } from '../../../../src/base/ids.ts'
 import { testConfig } from '../../../support/test-broker.ts'
 import type { BrokersContext } from '../context.ts'
 
+export const ARCHIVE_UPLOAD_MS = 2_000
+
 export function brokerConfig(
   { swarm }: Pick<BrokersContext, 'swarm'>,
   id: BrokerId,
@@ -20,7 +22,7 @@ export function brokerConfig(
     leaderBalance: 'on',
     webhooks: { allow: ['loopback'] },
     upgrade: { hold: false, delayMs: 600_000 },
-    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000, transactionSweepMs: 500 },
+    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000, transactionSweepMs: 500, archiveUploadMs: ARCHIVE_UPLOAD_MS },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       batchCacheBytes: swarm.batchCacheBytes,

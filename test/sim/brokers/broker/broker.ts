@@ -1,5 +1,5 @@
 import { fixedSecrets } from '../../../../src/base/cluster-secrets.ts'
-import { Composition } from '../../../../src/broker/composition.ts'
+import { Composition, type CompositionOptions } from '../../../../src/broker/composition.ts'
 import type { Ports } from '../../../../src/api/service/ports.ts'
 import type { Logger } from '../../../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
@@ -47,6 +47,8 @@ export class SimulatedBroker {
   isDiskFull = false
   /** Called for each process, before it joins the cluster. */
   onListening: ((process: BrokerProcess) => void) | undefined
+  /** Called for each process. By default it has no archive target. */
+  openArchive = (): CompositionOptions['archive'] => ({ store: undefined, codec: PARQUET })
 
   readonly #context: BrokersContext
   readonly machine: Machine
@@ -207,7 +209,7 @@ export class SimulatedBroker {
       store,
       transport,
       secrets: fixedSecrets(),
-      archive: { store: undefined, codec: PARQUET },
+      archive: this.openArchive(),
       bootstrapCalls,
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,

@@ -1,3 +1,4 @@
+import { ARCHIVE_MUTANTS } from './archive.ts'
 import { COMBINATION_MUTANTS } from './combinations.ts'
 import { COMPACTION_MUTANTS } from './compaction.ts'
 import { CONDITION_MUTANTS } from './conditions.ts'
@@ -8,6 +9,7 @@ import { SCHEDULE_MUTANTS } from './schedules.ts'
 import { TRANSACTION_MUTANTS } from './transactions.ts'
 
 export const MUTANTS = [
+  ...ARCHIVE_MUTANTS,
   ...COMBINATION_MUTANTS,
   ...COMPACTION_MUTANTS,
   ...CONDITION_MUTANTS,
