@@ -53,6 +53,8 @@ export interface Erased {
   readonly slot: number
   /** The records that this leader has removed for this erasure. An earlier leader may have removed more. */
   readonly recordCount: number
+  /** With an archive, each replica must also apply this slot. Until then it may serve replaced blocks from its cache. */
+  readonly appliedSlot?: number
 }
 
 /** The replica that a round works on. */

@@ -131,9 +131,9 @@ export class Cleanup {
     const local = this.#compactor.erase(erasure)
     if (local === undefined || this.archiver === undefined) return local
     const archivedCount = this.archiver.erasures.erase(erasure)
-    return archivedCount === undefined
-      ? undefined
-      : { ...local, recordCount: local.recordCount + archivedCount }
+    if (archivedCount === undefined) return undefined
+    const appliedSlot = this.#parts.machine.archive.progress.value.changedAt
+    return { ...local, recordCount: local.recordCount + archivedCount, appliedSlot }
   }
 
   /** Removes the records below `beforeOffset`, even in the middle of a batch. Resolves with the new first offset of the log. */

@@ -11,6 +11,8 @@ const RETRY_MS = 5_000
 export interface LogBound {
   readonly group: GroupId
   readonly throughSlot: number
+  /** A broker that has a replica must also have applied this slot. */
+  readonly appliedSlot?: number | undefined
 }
 
 export interface DiskCheck {
@@ -58,11 +60,15 @@ export class DiskChecks {
   }
 
   #check({ operation, bounds, purge: name }: DiskCheck): DiskState {
-    const { metadata, store, clock } = this.#node
+    const { metadata, store, clock, registry } = this.#node
     const isRunning = (id: string) => metadata.operation(id)?.state === 'running'
     // Report 'behind' until this broker knows the operation. Only then has it applied every earlier deletion and move.
     if (!this.isReady || !isRunning(operation)) return { kind: 'behind' }
-    const held = bounds.find(({ group, throughSlot }) => (store.firstSlot(group) ?? Infinity) <= throughSlot)
+    const held = bounds.find(
+      ({ group, throughSlot, appliedSlot = 0 }) =>
+        (store.firstSlot(group) ?? Infinity) <= throughSlot ||
+        (registry.replica(group)?.appliedSlot ?? Infinity) < appliedSlot,
+    )
     if (held !== undefined) return { kind: 'behind', group: held.group }
     if (name === undefined) return { kind: 'dropped' }
     let purge = this.#purges.get(operation)

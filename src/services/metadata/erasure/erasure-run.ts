@@ -7,6 +7,7 @@ import type { ErasureScope } from '../machine/tables/operation-table.ts'
 import { hasMajority } from '../operations/operation-steps.ts'
 import type { ReconcilerHost } from '../operations/reconciler-host.ts'
 import type { Operation } from '../port/operation.ts'
+import type { Erased } from '../../log/compaction/round.ts'
 import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
 
 /** The most partitions that one erasure works on at a time. It is low because each partition is rewritten. */
@@ -45,7 +46,7 @@ export class ErasureRun {
    * For each partition that has erased the keys: the slot up to which replicas must drop their log, and the Paxos configuration at that
    * time. If the configuration changes, the partition is erased again, because an unsafe recovery may have brought the records back.
    */
-  readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
+  readonly #rounds = new Map<GroupId, Erased & { readonly configuration: number }>()
   /** The highest count of erased records that a leader of each partition has given. */
   readonly #recordCounts = new Map<GroupId, number>()
   /** The brokers that have dropped the erased entries. One that is down stays listed, as any change here makes all purge their files. */
@@ -114,7 +115,7 @@ export class ErasureRun {
           const scope = isInternalTopic(topic.name) ? { keyHashes: [], compacts: true } : { keyHashes }
           const erased = await log.erase(topic, partition, { id: this.#id, ...scope, beforeOffset })
           if (erased !== undefined) {
-            this.#rounds.set(group, { slot: erased.slot, configuration })
+            this.#rounds.set(group, { ...erased, configuration })
             this.#recordCounts.set(group, Math.max(erased.recordCount, this.#recordCounts.get(group) ?? 0))
           }
           const full = erased === undefined ? replicas.find(peers.isFull) : undefined
@@ -167,8 +168,9 @@ export class ErasureRun {
 
   #bounds(): LogBound[] {
     return this.#erasure.partitions.map(({ group }) => {
-      const isDeleted = this.#host.metadata.partition(group) === undefined
-      return { group, throughSlot: isDeleted ? WHOLE_LOG : this.#rounds.get(group)!.slot }
+      if (this.#host.metadata.partition(group) === undefined) return { group, throughSlot: WHOLE_LOG }
+      const { slot, appliedSlot } = this.#rounds.get(group)!
+      return { group, throughSlot: slot, appliedSlot }
     })
   }
 

@@ -196,3 +196,22 @@ test('a replica that was reset takes the records before its log for neither trim
   assert.match((await cluster.refused(read(1), 'archive-damaged')).message, /offsets 1 to 1, was lost/)
   assert.deepEqual([leader().logStart, await keysAt(1, 2)], [0, '2:c'])
 })
+
+test('an erasure waits for a follower that still has the replaced block in its cache @long', async (t) => {
+  const { cluster, bucket, topic, produce, released, erase, follower, keysAt } = await archiveScene(t)
+  await produce('a=1', 'b=1')
+  await released()
+  const id = follower()
+  assert.equal(await keysAt(id), '0:a 1:b')
+  bucket.state = 'read-only'
+  const operation = await erase('a')
+  await cluster.until(() => assert.match(operation().problem ?? '', /read-only/))
+  cluster.network.loses = (_, to, group: GroupId) => group === topic.partitions[0]!.group && to === id
+  bucket.state = 'up'
+  await cluster.until(() => assert.match(operation().problem ?? '', /has not yet dropped the old records/), {
+    withinMs: 30_000,
+  })
+  cluster.network.loses = () => false
+  await cluster.until(() => assert.equal(operation().state, 'done'))
+  assert.equal(await keysAt(id), '1:b')
+})
