@@ -128,31 +128,34 @@ export class Uploads {
   }
 
   async #build({ from, until, limit, keeps, skip }: BlockRequest) {
-    const { records, target, replica, host } = this.#parts
+    const { records, target, replica, machine, host } = this.#parts
+    const replaced = machine.archive.at(from)
     const builder = new BlockBuilder(target.codec, from)
     const isFull = () =>
       limit !== undefined &&
       builder.next >= limit.leastNext &&
       (builder.plainBytes >= limit.plainBytes || builder.bytes >= target.fileBytes)
-    let [lastMs, removes] = [0, false]
+    let [lastMs, hasSkipped] = [0, false]
+    // Compare with the old block, not with what is read: a round may have erased records from the disk that the block still has.
+    let removedCount = replaced?.recordCount ?? 0
     while (builder.next < until && !isFull()) {
       if (!replica.isLeader) throw new SynodError('no-leader', 'The leader changed during an upload.')
       const start = builder.next
       const { batches, nextOffset } = await records.findShown(start, ARCHIVE_PAGE).catch((error: unknown) => {
         if (skip === undefined) throw error
-        removes = true
+        hasSkipped = true
         return { batches: [], nextOffset: skip(error, start) }
       })
       const read = batches.flatMap((batch) => encodedRecords(batch, start, until))
       const kept = keeps === undefined ? read : read.filter(keeps)
-      removes ||= kept.length < read.length
+      if (replaced !== undefined) removedCount -= kept.filter(({ offset }) => offset < replaced.next).length
       lastMs = kept.at(-1)?.appendedAtMs ?? lastMs
       await builder.add(packSegments(start, Math.min(until, nextOffset), kept))
       await yieldTurn(host.loop.clock)
     }
     const { file, facts } = await builder.finish()
     // The table takes the time of the last record, not the latest one, which may come from a clock that was far ahead.
-    return { file, facts: { ...facts, lastMs }, removes }
+    return { file, facts: { ...facts, lastMs }, removes: hasSkipped || removedCount > 0 }
   }
 
   async #plan(facts: BlockFacts, basis: number, removes: boolean): Promise<ArchivedBlock | undefined> {

@@ -215,3 +215,24 @@ test('an erasure waits for a follower that still has the replaced block in its c
   await cluster.until(() => assert.equal(operation().state, 'done'))
   assert.equal(await keysAt(id), '1:b')
 })
+
+test('backups learn that a new block lacks erased records, even if it was read from the disk @long', async (t) => {
+  const { cluster, bucket, topic, produce, erase, alter, leader, keysAt } = await archiveScene(t, {
+    localRetentionMs: null,
+  })
+  await produce('a=1', 'b=1')
+  await cluster.until(() => assert.equal(leader().archivedBlocks.list.length, 1))
+  let finishUpload = () => {}
+  const [upload, put] = [new Promise<void>((resolve) => (finishUpload = resolve)), bucket.put.bind(bucket)]
+  bucket.put = (name, bytes) => upload.then(() => put(name, bytes))
+  const operation = await erase('a')
+  await cluster.until(() => assert.ok(leader().archivedBlocks.planned))
+  // After this release, readers get the old block, which still has the key.
+  await cluster.finish(alter({ localRetentionMs: 1_000 }))
+  await cluster.until(() => assert.equal(leader().localStart, 2))
+  assert.equal(await keysAt(cluster.leaderOf(topic)), '0:a 1:b')
+  const { rewrite } = leader()
+  finishUpload()
+  await cluster.until(() => assert.equal(operation().state, 'done'))
+  assert.ok(leader().rewrite > rewrite)
+})
