@@ -41,7 +41,8 @@ export class Backups {
       this.#id = id
     } catch (error) {
       if (error instanceof CommandError && error.exitCode === EXIT.tryAgain) return
-      if (isProblemWith(error, 'archive-damaged') && isExplainedDamage(this.#run.target, error.problem)) return
+      if (isProblemWith(error, 'archive-damaged') && isExplainedDamage(this.#run.target, error.problem))
+        return
       throw error
     }
     this.savedAtMs = startMs

@@ -169,7 +169,11 @@ export class Model {
     this.settle(entry, 'stored', offset)
     if (timestamp === undefined || mayRepeat(entry) || this.isClosed) return entry
     entry.timestamp ??= timestamp
-    this.demand(timestamp === entry.timestamp, 'record', `${id} has the times ${entry.timestamp} and ${timestamp}`)
+    this.demand(
+      timestamp === entry.timestamp,
+      'record',
+      `${id} has the times ${entry.timestamp} and ${timestamp}`,
+    )
     return entry
   }
 

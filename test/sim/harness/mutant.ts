@@ -52,6 +52,24 @@ export function wrapping<Owner extends object, Name extends keyof Owner>(
     )
 }
 
+/** Builds the `install` of a mutant that changes a getter's number. */
+export function replacingGetter<Owner extends object>(
+  { prototype }: { prototype: Owner },
+  name: keyof Owner,
+  get: (self: Owner, value: number) => number,
+) {
+  return () => {
+    const original = Object.getOwnPropertyDescriptor(prototype, name)!
+    Object.defineProperty(prototype, name, {
+      ...original,
+      get(this: Owner) {
+        return get(this, original.get!.call(this) as number)
+      },
+    })
+    return () => void Object.defineProperty(prototype, name, original)
+  }
+}
+
 export function together(...installs: (() => () => void)[]): () => () => void {
   return () => {
     const removals = installs.map((install) => install())

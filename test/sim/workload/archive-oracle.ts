@@ -78,10 +78,15 @@ export class ArchiveOracle {
   }
 
   #check(): void {
-    const nodes = [...this.#context.brokers.values()].flatMap(({ process }) => process?.composition.node ?? [])
-    for (const { metadata } of nodes) for (const { id } of metadata.archive.deleted.values()) this.#deletedIds.add(id)
+    const nodes = [...this.#context.brokers.values()].flatMap(
+      ({ process }) => process?.composition.node ?? [],
+    )
+    for (const { metadata } of nodes)
+      for (const { id } of metadata.archive.deleted.values()) this.#deletedIds.add(id)
     for (const { metadata, registry } of nodes)
-      for (const topic of metadata.topics().filter(({ id, config }) => config.archive && !this.#deletedIds.has(id)))
+      for (const topic of metadata
+        .topics()
+        .filter(({ id, config }) => config.archive && !this.#deletedIds.has(id)))
         for (const { group, partition } of topic.partitions) {
           const replica = registry.get(group, Partition)
           if (replica === undefined) continue
@@ -107,7 +112,10 @@ export class ArchiveOracle {
     }
     end = Math.max(end, logStart)
     this.#demand(localStart <= end, () => `${folder} has released ${localStart}, but archived only ${end}`)
-    this.#demand(end <= highWatermark, () => `${folder} has archived ${end}, but only ${highWatermark} is stable`)
+    this.#demand(
+      end <= highWatermark,
+      () => `${folder} has archived ${end}, but only ${highWatermark} is stable`,
+    )
     const slot = replica.appliedSlot
     if (slot <= (this.#newest.get(folder)?.slot ?? -1)) return
     const isAtRest = localStart === logEnd && fileCount === list.length
@@ -115,13 +123,17 @@ export class ArchiveOracle {
   }
 
   async #checkErased(): Promise<void> {
-    const erased = [...(this.#model()?.entries.values() ?? [])].filter(({ erasedAtMs }) => erasedAtMs !== undefined)
+    const erased = [...(this.#model()?.entries.values() ?? [])].filter(
+      ({ erasedAtMs }) => erasedAtMs !== undefined,
+    )
     if (erased.length === 0) return
     for (const name of this.#files) {
-      if (!this.#contents.has(name)) this.#contents.set(name, idsIn(this.#store.bucket.files.get(name)!.bytes))
+      if (!this.#contents.has(name))
+        this.#contents.set(name, idsIn(this.#store.bucket.files.get(name)!.bytes))
       const ids = await this.#contents.get(name)!
       const found = erased.find(({ id }) => ids.includes(id))
-      if (found !== undefined) throw new Violation('erasure', `the file ${name} has ${found.id} after its erasure`)
+      if (found !== undefined)
+        throw new Violation('erasure', `the file ${name} has ${found.id} after its erasure`)
     }
   }
 
@@ -134,7 +146,11 @@ export class ArchiveOracle {
 async function idsIn(file: Buffer): Promise<string[]> {
   const ids: string[] = []
   for (const group of await PARQUET.decodeFooter(file.subarray(-8 - file.readUInt32LE(file.length - 8)))) {
-    const segments = await readRowGroup(PARQUET, file.subarray(group.position, group.position + group.bytes), group)
+    const segments = await readRowGroup(
+      PARQUET,
+      file.subarray(group.position, group.position + group.bytes),
+      group,
+    )
     for (const { bytes } of segments.flatMap(recordsOfSegment))
       ids.push(/r\d+(?="?]?$| )/.exec(bytes.toString('latin1'))?.[0] ?? '')
   }

@@ -121,7 +121,8 @@ export class SimulatedStore {
   /** When a request takes effect, if ever, and when its caller learns the outcome. */
   #drawCourse(isUpload: boolean, timeoutMs: number) {
     const [random, { meanMs, slowRate, failRate, lateRate }] = [this.#random, this.#faults]
-    const leg = () => 0.01 + (this.#chance(slowRate) ? random.between(0, SLOW_MS_MAX) : random.exponential(meanMs))
+    const leg = () =>
+      0.01 + (this.#chance(slowRate) ? random.between(0, SLOW_MS_MAX) : random.exponential(meanMs))
     const latestMs = Math.min(timeoutMs, ARCHIVE_UPLOAD_MS) + OVERTIME_MS
     const [thereMs, backMs] = [leg(), leg()]
     const endsInMs = Math.min(timeoutMs, thereMs + backMs)
@@ -131,7 +132,11 @@ export class SimulatedStore {
       return { arrivesInMs: random.between(0, latestMs), endsInMs, hasFailed: true }
     const isFailing = this.#chance(failRate)
     const isLost = (isFailing && random.chance(0.5)) || thereMs > timeoutMs + OVERTIME_MS
-    return { arrivesInMs: isLost ? Infinity : thereMs, endsInMs, hasFailed: isFailing || endsInMs === timeoutMs }
+    return {
+      arrivesInMs: isLost ? Infinity : thereMs,
+      endsInMs,
+      hasFailed: isFailing || endsInMs === timeoutMs,
+    }
   }
 
   #flip(name: string, bytes: Buffer | undefined): Buffer | undefined {

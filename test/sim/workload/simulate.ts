@@ -59,7 +59,9 @@ export async function simulate(
       installInnerFaults(context, aimed, random.fork('inner faults')),
       virtualizeProcess(context.queue, random.fork('process')),
     )
-    const store = plan.features.includes('archive') ? new SimulatedStore(context, aimed.store, random.fork('store')) : undefined
+    const store = plan.features.includes('archive')
+      ? new SimulatedStore(context, aimed.store, random.fork('store'))
+      : undefined
     const oracle = store && new ArchiveOracle(context, store, () => workload?.model)
     if (store !== undefined && aimed.hasTinyBlocks) endings.push(installTinyBlocks())
     for (const broker of context.brokers.values()) {
@@ -71,7 +73,10 @@ export async function simulate(
     const run = async () => {
       workload = new Workload(
         {
-...(await targetOf(clients, random)), explainsDamage: (text) => store?.namesFlipped(text) === true, whyNotArchived: () => oracle?.whyNotAtRest() },
+          ...(await targetOf(clients, random)),
+          explainsDamage: (text) => store?.namesFlipped(text) === true,
+          whyNotArchived: () => oracle?.whyNotAtRest(),
+        },
         plan,
         random.fork('actors'),
         OWN_TOPIC_PREFIX.slice(0, -1),

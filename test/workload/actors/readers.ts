@@ -72,7 +72,8 @@ export function startReaders(stage: Stage): ReadonlyMap<string, Reader> {
   stage.spawn('subscriber', async () => {
     while (!stage.signal.aborted) await stage.attempt(subscribe(), TRIMMED).then(() => stage.rest(200))
   })
-  if (stage.has('kafka-transactions') || stage.has('archive')) stage.repeat('Kafka reader', 1_000, () => fetchOnce(stage))
+  if (stage.has('kafka-transactions') || stage.has('archive'))
+    stage.repeat('Kafka reader', 1_000, () => fetchOnce(stage))
   return readers
 }
 

@@ -22,7 +22,12 @@ export function brokerConfig(
     leaderBalance: 'on',
     webhooks: { allow: ['loopback'] },
     upgrade: { hold: false, delayMs: 600_000 },
-    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000, transactionSweepMs: 500, archiveUploadMs: ARCHIVE_UPLOAD_MS },
+    overrides: {
+      checkpointEntries: swarm.checkpointEntries,
+      groupIdleMs: 10_000,
+      transactionSweepMs: 500,
+      archiveUploadMs: ARCHIVE_UPLOAD_MS,
+    },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       batchCacheBytes: swarm.batchCacheBytes,

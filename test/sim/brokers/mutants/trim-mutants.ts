@@ -4,7 +4,7 @@ import { RecordMachine } from '../../../../src/services/log/records/record-machi
 import { Replica } from '../../../../src/replication/replica/replica.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../../../src/consensus/paxos/trim/trim-body.ts'
-import { replaced } from '../../harness/mutant.ts'
+import { replaced, replacingGetter } from '../../harness/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 import { FAST_IO, LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 
@@ -42,19 +42,9 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
     name: 'trims-beyond',
     about: 'A trim hides one record more than it was asked to.',
     swarm: TRIMS,
-    install: () => {
-      const { prototype } = RecordMachine
-      const original = Object.getOwnPropertyDescriptor(prototype, 'shownFrom')!
-      const shownFrom = original.get as (this: RecordMachine) => number
-      Object.defineProperty(prototype, 'shownFrom', {
-        ...original,
-        get(this: RecordMachine) {
-          const shown = shownFrom.call(this)
-          return shown === 0 ? 0 : Math.min(shown + 1, this.nextOffset)
-        },
-      })
-      return () => Object.defineProperty(prototype, 'shownFrom', original)
-    },
+    install: replacingGetter(RecordMachine, 'logStart', ({ nextOffset }, start) =>
+      start === 0 ? 0 : Math.min(start + 1, nextOffset),
+    ),
   },
   {
     name: 'replica-local-trim',

@@ -8,31 +8,31 @@ import { PARQUET_MAGIC } from '../../../../src/services/log/blocks/block.ts'
 import { ArchivedBlocks } from '../../../../src/services/log/records/archived-blocks.ts'
 import { CommittedRecords } from '../../../../src/services/log/replica/committed-records.ts'
 import { Partition } from '../../../../src/services/log/replica/partition.ts'
-import type { Feature } from '../../../workload/plan.ts'
-import { replaced, together, wrapping } from '../../harness/mutant.ts'
+import type { Feature, Plan } from '../../../workload/plan.ts'
+import { replaced, replacingGetter, together, wrapping } from '../../harness/mutant.ts'
 import type { StoreFaults } from '../archive-store.ts'
 import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
 
-const NO_FAULTS = { meanMs: 1, slowRate: 0, failRate: 0, lateRate: 0, flipRate: 0, slowCodecRate: 0, outageEveryMs: Infinity }
-
-function archived(store: Partial<StoreFaults>, features: Feature[] = [], { swarm }: Pick<WorkloadMutant, 'swarm'> = CALM) {
-  return {
-    swarm: swarm!,
-    plan: { ...CALM.plan, features: ['archive' as const, ...features], partitions: 1, pauseMs: 300 },
-    aimed: { ...CALM.aimed, store: { ...NO_FAULTS, ...store }, hasTinyBlocks: false },
-  }
+const NO_FAULTS = {
+  meanMs: 1,
+  slowRate: 0,
+  failRate: 0,
+  lateRate: 0,
+  flipRate: 0,
+  slowCodecRate: 0,
+  outageEveryMs: Infinity,
 }
 
-function replacingGetter<Owner extends object>({ prototype }: { prototype: Owner }, name: keyof Owner, get: (self: Owner, value: number) => number) {
-  return () => {
-    const original = Object.getOwnPropertyDescriptor(prototype, name)!
-    Object.defineProperty(prototype, name, {
-      ...original,
-      get(this: Owner) {
-        return get(this, original.get!.call(this) as number)
-      },
-    })
-    return () => void Object.defineProperty(prototype, name, original)
+function archived(
+  store: Partial<StoreFaults>,
+  features: Feature[] = [],
+  { swarm }: Pick<WorkloadMutant, 'swarm'> = CALM,
+  plan: Partial<Plan> = {},
+) {
+  return {
+    swarm: swarm!,
+    plan: { ...CALM.plan, features: ['archive' as const, ...features], partitions: 1, pauseMs: 300, ...plan },
+    aimed: { ...CALM.aimed, store: { ...NO_FAULTS, ...store }, hasTinyBlocks: false },
   }
 }
 
@@ -44,7 +44,13 @@ function uploading(change: (request: BlockRequest, partition: Partition) => Part
       partitions.set(`partition:${partition.group}`, partition)
       return append(...given)
     }),
-    wrapping(Uploads, 'upload', (upload, { holder }) => (request) => upload({ ...request, ...change(request, partitions.get(holder.group)!) })),
+    wrapping(
+      Uploads,
+      'upload',
+      (upload, { holder }) =>
+        (request) =>
+          upload({ ...request, ...change(request, partitions.get(holder.group)!) }),
+    ),
   )
 }
 
@@ -54,18 +60,30 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     about: 'Records count as archived as soon as their file is planned.',
     symptom: /has released \d+, but archived only/,
     ...archived({ slowRate: 0.2 }),
-    install: wrapping(ArchivedBlocks, 'archivedBelow', (below, blocks) => (logStart) => Math.max(below(logStart), blocks.planned?.next ?? 0)),
+    install: wrapping(
+      ArchivedBlocks,
+      'archivedBelow',
+      (below, blocks) => (logStart) => Math.max(below(logStart), blocks.planned?.next ?? 0),
+    ),
   },
   {
     name: 'stores-before-upload',
     about: 'The leader commits that a file is stored while its upload is under way.',
     symptom: /the listed file \S+ does not exist/,
     ...archived({ meanMs: 30 }),
-    install: wrapping(ArchiveTarget, 'use', (use) => (requests) =>
-      use((store) => requests({ ...store, put: async (name, ...rest) => {
-        const putting = store.put(name, ...rest)
-        return name.endsWith('.parquet') ? void putting.catch(() => {}) : putting
-      } })),
+    install: wrapping(
+      ArchiveTarget,
+      'use',
+      (use) => (requests) =>
+        use((store) =>
+          requests({
+            ...store,
+            put: async (name, ...rest) => {
+              const putting = store.put(name, ...rest)
+              return name.endsWith('.parquet') ? void putting.catch(() => {}) : putting
+            },
+          }),
+        ),
     ),
   },
   {
@@ -73,7 +91,11 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     about: 'A plan that is given up enters the list.',
     symptom: /the listed file \S+ does not exist/,
     ...archived({ lateRate: 0.3 }),
-    install: wrapping(ArchivedBlocks, 'apply', (apply) => (step, at) => apply(step.kind === 'endPlan' ? { ...step, isStored: true } : step, at)),
+    install: wrapping(
+      ArchivedBlocks,
+      'apply',
+      (apply) => (step, at) => apply(step.kind === 'endPlan' ? { ...step, isStored: true } : step, at),
+    ),
   },
   {
     name: 'deletes-planned-file',
@@ -81,7 +103,11 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     symptom: /the listed file \S+ does not exist/,
     ...archived({ meanMs: 100 }),
     install: together(
-      wrapping(ArchivedBlocks, 'garbage', (_, blocks) => () => [...blocks.files()].filter(({ state }) => state !== 'stored')),
+      wrapping(
+        ArchivedBlocks,
+        'garbage',
+        (_, blocks) => () => [...blocks.files()].filter(({ state }) => state !== 'stored'),
+      ),
       replacingGetter(ArchivedBlocks, 'garbageCount', ({ fileCount, list }) => fileCount - list.length),
     ),
   },
@@ -94,18 +120,34 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
       uploading(({ from, until }, { replica }) => ({
         from: Math.max(from, replica.paxos.checkpoints.findLast(({ offset }) => offset < until)?.offset ?? 0),
       })),
-      wrapping(ArchivedBlocks, 'apply', (apply) => (step, at) => apply(step, step.kind === 'plan' ? { ...at, logStart: step.from } : at)),
+      wrapping(
+        ArchivedBlocks,
+        'apply',
+        (apply) => (step, at) => apply(step, step.kind === 'plan' ? { ...at, logStart: step.from } : at),
+      ),
     ),
   },
   {
     name: 'archives-open-transaction',
     about: 'A block goes beyond the stable offset, and the state machine accepts it.',
     symptom: /has archived \d+, but only \d+ is stable/,
-    ...archived({}, ['kafka-transactions']),
+    ...archived({}, ['kafka-transactions'], CALM, { stallRate: 0.2, transactionMs: 2_000 }),
     install: together(
       uploading((_, { logEnd }) => ({ until: logEnd })),
-      wrapping(CommittedRecords, 'findShown', (find) => (from, limits) => find(from, limits === ARCHIVE_PAGE ? { ...limits, isUncommitted: true, skipsAborted: true } : limits)),
-      wrapping(ArchivedBlocks, 'apply', (apply) => (step, at) => apply(step, { ...at, stableOffset: Infinity })),
+      wrapping(
+        CommittedRecords,
+        'findShown',
+        (find) => (from, limits) =>
+          find(
+            from,
+            limits === ARCHIVE_PAGE ? { ...limits, isUncommitted: true, skipsAborted: true } : limits,
+          ),
+      ),
+      wrapping(
+        ArchivedBlocks,
+        'apply',
+        (apply) => (step, at) => apply(step, { ...at, stableOffset: Infinity }),
+      ),
     ),
   },
   {
@@ -114,15 +156,25 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
-      const restore = replaced(crypto, 'hash', (hash) => ((algorithm: string, data: unknown, ...rest: []) =>
-        hash(algorithm, Buffer.isBuffer(data) && data.subarray(-4).equals(PARQUET_MAGIC) ? '' : (data as string), ...rest)) as typeof hash)
+      const restore = replaced(
+        crypto,
+        'hash',
+        (hash) =>
+          ((algorithm: string, data: unknown, ...rest: []) =>
+            hash(
+              algorithm,
+              data instanceof Uint8Array && PARQUET_MAGIC.equals(data.subarray(-4)) ? '' : (data as string),
+              ...rest,
+            )) as typeof hash,
+      )
       syncBuiltinESMExports()
       return () => (restore(), syncBuiltinESMExports())
     },
   },
   {
     name: 'reset-starts-at-checkpoint',
-    about: 'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
+    about:
+      'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
     symptom: /a reader has skipped/,
     ...archived({}, [], { swarm: { ...CALM.swarm, brokerCount: 3, crashEveryMs: 1_500, downMeanMs: 2_000 } }),
     install: replacingGetter(Partition, 'logStart', ({ replica, localStart }, logStart) => {
@@ -134,7 +186,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'missing-file-is-gap',
     about: 'A reader skips the records of a file that was replaced and deleted under it.',
     symptom: /a reader has skipped|has no output|is missing/,
-    ...archived({ slowRate: 0.1, meanMs: 100 }),
+    ...archived({ slowRate: 0.2, meanMs: 100 }, ['erasure', 'copies'], CALM, { keyCount: 8 }),
     install: wrapping(ArchiveReader, 'read', (read) => async (block, ...rest) => {
       const found = await read(block, ...rest).catch((error: unknown) => {
         if (!hasCode(error, 'archive-damaged')) throw error
@@ -147,18 +199,27 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     about: 'A leader that was deposed meanwhile stores a block that it has read before an erasure.',
     symptom: /after its erasure/,
     ...archived({ slowCodecRate: 0.3 }, ['erasure'], { swarm: { ...CHURN.swarm, crashEveryMs: Infinity } }),
-    install: wrapping(ArchivedBlocks, 'apply', (apply) => (step, at) => apply(step.kind === 'plan' ? { ...step, basis: at.slot } : step, at)),
+    install: wrapping(
+      ArchivedBlocks,
+      'apply',
+      (apply) => (step, at) => apply(step.kind === 'plan' ? { ...step, basis: at.slot } : step, at),
+    ),
   },
   {
     name: 'deletes-abandoned-once',
     about: 'The log forgets an abandoned file without waiting for a late upload.',
     symptom: /is in no list/,
     ...archived({ lateRate: 0.4 }),
-    install: wrapping(ArchivedBlocks, 'garbage', (garbage) => () => garbage().map((file) => ({ ...file, state: 'dropped' }))),
+    install: wrapping(
+      ArchivedBlocks,
+      'garbage',
+      (garbage) => () => garbage().map((file) => ({ ...file, state: 'dropped' })),
+    ),
   },
   {
     name: 'forgets-deleted-topic-early',
-    about: 'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
+    about:
+      'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
     symptom: /outlives its topic/,
     ...archived({ lateRate: 0.5 }, ['recreation']),
     install: replacingGetter(ArchiveTarget, 'lateUploadMs', () => 0),
