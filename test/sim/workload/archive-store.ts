@@ -25,7 +25,7 @@ export interface StoreFaults {
   readonly lateRate: number
   /** A download has a wrong bit. */
   readonly flipRate: number
-  /** The codec's thread takes seconds for a footer. */
+  /** The codec's thread takes seconds for a footer. Often another broker leads meanwhile. */
   readonly slowCodecRate: number
   readonly outageEveryMs: number
 }
@@ -100,11 +100,30 @@ export class SimulatedStore {
       keepsVersions: () => bucket.keepsVersions(),
     }
     const encodeFooter: BlockCodec['encodeFooter'] = async (groups) => {
-      if (this.#chance(this.#faults.slowCodecRate))
-        await new Promise<void>((resolve) => later(this.#random.between(0, SLOW_MS_MAX), resolve))
+      if (this.#chance(this.#faults.slowCodecRate)) {
+        const delayMs = this.#random.between(0, SLOW_MS_MAX)
+        if (this.#random.chance(0.7)) this.#lendLeaderships(broker, 0.95 * delayMs)
+        await new Promise<void>((resolve) => later(delayMs, resolve))
+      }
       return PARQUET.encodeFooter(groups)
     }
     return { store, codec: { ...PARQUET, encodeFooter } }
+  }
+
+  /** Another broker leads this one's archived partitions for a while, and then hands them back. */
+  #lendLeaderships(lender: SimulatedBroker, forMs: number): void {
+    const { brokers, queue } = this.#context
+    const other = this.#random.pick(
+      [...brokers.values()].filter((each) => each !== lender || brokers.size === 1),
+    )
+    const transfer = (from: SimulatedBroker, to: SimulatedBroker) => {
+      const node = this.#context.isHealed ? undefined : from.process?.composition.node
+      for (const replica of node?.registry.led() ?? [])
+        if (node!.metadata.partition(replica.group)?.topic.config.archive === true)
+          replica.transfer(to.id).catch(() => {})
+    }
+    transfer(lender, other)
+    queue.after(forMs, () => transfer(other, lender))
   }
 
   #arrive(request: string, delayMs: number, act: () => unknown): void {

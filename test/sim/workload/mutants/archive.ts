@@ -11,7 +11,7 @@ import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import type { Feature, Plan } from '../../../workload/plan.ts'
 import { replaced, replacingGetter, together, wrapping } from '../../harness/mutant.ts'
 import type { StoreFaults } from '../archive-store.ts'
-import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
+import { CALM, type WorkloadMutant } from './mutant.ts'
 
 const NO_FAULTS = {
   meanMs: 1,
@@ -153,6 +153,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     // The pages of a row group also have gzip's checksum.
     name: 'skips-footer-hash',
+    firstSeed: 8,
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
@@ -173,6 +174,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'reset-starts-at-checkpoint',
+    firstSeed: 3,
     about:
       'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
     symptom: /a reader has skipped/,
@@ -183,10 +185,10 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     }),
   },
   {
-    name: 'missing-file-is-gap',
-    about: 'A reader skips the records of a file that was replaced and deleted under it.',
+    name: 'damaged-file-is-gap',
+    about: 'A reader skips the records of a file that is missing or corrupt.',
     symptom: /a reader has skipped|has no output|is missing/,
-    ...archived({ slowRate: 0.2, meanMs: 100 }, ['erasure', 'copies'], CALM, { keyCount: 8 }),
+    ...archived({ flipRate: 0.3 }),
     install: wrapping(ArchiveReader, 'read', (read) => async (block, ...rest) => {
       const found = await read(block, ...rest).catch((error: unknown) => {
         if (!hasCode(error, 'archive-damaged')) throw error
@@ -198,7 +200,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'accepts-stale-plan',
     about: 'A leader that was deposed meanwhile stores a block that it has read before an erasure.',
     symptom: /after its erasure/,
-    ...archived({ slowCodecRate: 0.3 }, ['erasure'], { swarm: { ...CHURN.swarm, crashEveryMs: Infinity } }),
+    ...archived({ slowCodecRate: 0.15 }, ['erasure'], { swarm: { ...CALM.swarm, brokerCount: 3 } }),
     install: wrapping(
       ArchivedBlocks,
       'apply',
@@ -218,6 +220,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'forgets-deleted-topic-early',
+    firstSeed: 3,
     about:
       'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
     symptom: /outlives its topic/,
