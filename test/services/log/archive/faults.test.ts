@@ -3,6 +3,8 @@ import { brokerId, type GroupId } from '../../../../src/base/ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { recoveryText } from '../../../../src/cli/commands/cluster.ts'
 import { recoveryJson } from '../../../../src/services/metadata/port/operation.ts'
+import type { RowGroup } from '../../../../src/services/log/blocks/block.ts'
+import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
@@ -235,4 +237,28 @@ test('backups learn that a new block lacks erased records, even if it was read f
   finishUpload()
   await cluster.until(() => assert.equal(operation().state, 'done'))
   assert.ok(leader().rewrite > rewrite)
+})
+
+test('a leader that returns after an erasure cannot store the block that it has read before @long', async (t) => {
+  const { cluster, bucket, topic, produce, erase, leader, follower } = await archiveScene(t)
+  const [first, second] = [cluster.leaderOf(topic), follower()]
+  const handTo = async (id: number) => {
+    await cluster.finish(leader().replica.transfer(brokerId(id)))
+    await cluster.until(() => assert.equal(cluster.leaderOf(topic), id))
+  }
+  let finishFile: (() => void) | undefined
+  const encodeFooter = PARQUET.encodeFooter.bind(PARQUET)
+  t.mock.method(PARQUET, 'encodeFooter', async (groups: readonly RowGroup[]) => {
+    if (finishFile === undefined) await new Promise<void>((resolve) => (finishFile = resolve))
+    return encodeFooter(groups)
+  })
+  await produce('a=1', 'b=1')
+  await cluster.until(() => assert.ok(finishFile))
+  await handTo(second)
+  const operation = await erase('a')
+  await cluster.until(() => assert.equal(operation().state, 'done'))
+  await handTo(first)
+  finishFile!()
+  await cluster.pass(3_000)
+  assert.equal(await bucket.keys(), '1:b')
 })

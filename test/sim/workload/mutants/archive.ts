@@ -200,7 +200,12 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'accepts-stale-plan',
     about: 'A leader that was deposed meanwhile stores a block that it has read before an erasure.',
     symptom: /after its erasure/,
-    ...archived({ slowCodecRate: 0.15 }, ['erasure'], { swarm: { ...CALM.swarm, brokerCount: 3 } }),
+    ...archived(
+      { slowCodecRate: 0.3 },
+      ['erasure'],
+      { swarm: { ...CALM.swarm, brokerCount: 3 } },
+      { pauseMs: 4_000, keyCount: 1, durationMs: 8_000 },
+    ),
     install: wrapping(
       ArchivedBlocks,
       'apply',
