@@ -71,6 +71,12 @@ export class ArchiveChecks implements ArchiveAdmin {
     const problem = archiveProblem(topicSettings.merge(before?.config ?? DEFAULT_TOPIC_CONFIG, change))
     if (problem !== undefined) throw configError(problem)
     await this.#controller.catchUp()
+    // The id names the cluster's folder. A new cluster is ready a moment before its controller has recorded it.
+    if (this.#node.metadata.clusterId === '')
+      throw new SynodError('archive-unavailable', 'The cluster is still being formed.', {
+        hint: 'Retry in a moment.',
+        retryAfterMs: 200,
+      })
     await this.#sharedCheck().catch((error: unknown) => {
       throw hasCode(error, 'archive-unavailable')
         ? notReady(this.#node.self.broker, error.message, error.hint)

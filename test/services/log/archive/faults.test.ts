@@ -32,6 +32,14 @@ test('a topic gets no archive unless all brokers share one, and the problem name
   }
 })
 
+test('a cluster that has yet to record its id writes nothing outside of its folder', async (t) => {
+  const bucket = new Bucket()
+  const cluster = await TestCluster.start(t, { size: 1, archive: () => bucket })
+  t.mock.getter(cluster.broker(1).node.metadata, 'clusterId', () => '')
+  await cluster.refused(create(cluster, {}), 'archive-unavailable')
+  assert.deepEqual([...bucket.files.keys()], [])
+})
+
 test('settings that contradict an archive are refused in either order, and so is turning it off while it has files @long', async (t) => {
   const { cluster, topic, produce, released, alter } = await archiveScene(t)
   for (const [config, names] of [

@@ -153,7 +153,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     // The pages of a row group also have gzip's checksum.
     name: 'skips-footer-hash',
-    firstSeed: 8,
+    firstSeed: 9,
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
