@@ -71,7 +71,7 @@ export class Failure {
   }
 }
 
-export function isExplainedDamage(target: Target, { code, detail = '' }: Pick<Problem, 'code' | 'detail'>) {
+export function isExplainedDamage(target: Target, { code, detail }: Pick<Problem, 'code' | 'detail'>) {
   return code === 'archive-damaged' && target.explainsDamage?.(detail) === true
 }
 
