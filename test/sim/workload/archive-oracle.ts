@@ -84,9 +84,9 @@ export class ArchiveOracle {
     for (const { metadata } of nodes)
       for (const { id } of metadata.archive.deleted.values()) this.#deletedIds.add(id)
     for (const { metadata, registry } of nodes)
-      for (const topic of metadata
-        .topics()
-        .filter(({ id, config }) => config.archive && !this.#deletedIds.has(id)))
+      for (const topic of [...metadata.topics()].filter(
+        ({ id, config }) => config.archive && !this.#deletedIds.has(id),
+      ))
         for (const { group, partition } of topic.partitions) {
           const replica = registry.get(group, Partition)
           if (replica === undefined) continue

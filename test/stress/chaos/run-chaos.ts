@@ -71,7 +71,7 @@ const WRONGS_MAX = 50
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   mkdirSync(options.folder, { recursive: true })
   const archive = options.hasWorkload === true && { '--archive-target': join(options.folder, 'archive') }
-  const cluster = await ChaosCluster.start({ ...options, flags: { ...archive, ...options.flags } })
+  const cluster = await ChaosCluster.start({ ...options, flags: { ...archive } })
   const run = new ChaosRun(options, cluster)
   try {
     // The workload revokes keys, and the first key closes a cluster.

@@ -1,4 +1,3 @@
-import type { Schemas } from 'synod-client/api'
 import { Failure, type Client, type Stage } from '../stage.ts'
 
 /** Reads old records in the ways that use the archive's list of files: from a time, and backwards. */
@@ -16,7 +15,11 @@ export function startHistorian(stage: Stage): void {
 export async function noteArchive(stage: Stage, client: Client, topic: string): Promise<void> {
   const bounds = await stage.attempt(client.get(`/v1/topics/${topic}/partitions/0/copy/bounds`))
   if (bounds instanceof Failure) return
-  const { archived, copiedBelow, logStart } = bounds as Schemas['CopyBounds']
+  const { archived, copiedBelow, logStart } = bounds as {
+    archived?: object
+    copiedBelow: number
+    logStart: number
+  }
   if (archived !== undefined && copiedBelow > logStart) stage.met(topic, 'archive')
 }
 

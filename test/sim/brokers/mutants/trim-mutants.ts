@@ -1,10 +1,11 @@
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../../../src/services/log/replica/partition.ts'
+import { LogBounds } from '../../../../src/services/log/records/log-bounds.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { Replica } from '../../../../src/replication/replica/replica.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../../../src/consensus/paxos/trim/trim-body.ts'
-import { replaced, replacingGetter } from '../../harness/mutant.ts'
+import { replaced, replacingGetter, together } from '../../harness/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 import { FAST_IO, LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 
@@ -50,17 +51,25 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
     name: 'replica-local-trim',
     about: 'After a trim by age, the first visible offset differs between replicas.',
     swarm: TRIMS,
-    install: () =>
-      replaced(
-        RecordMachine.prototype,
-        'apply',
-        (apply) =>
-          function (this: RecordMachine, entry) {
-            const upTo = entry.kind === ENTRY_KIND.TRIM ? (decodeTrim(entry.body)?.upTo ?? 0) : 0
-            const body = upTo === 0 ? entry.body : encodeTrim({ upTo, beforeOffset: 0 })
-            return apply.call(this, { ...entry, body })
-          },
+    install: together(
+      () =>
+        replaced(
+          RecordMachine.prototype,
+          'apply',
+          (apply) =>
+            function (this: RecordMachine, entry) {
+              const upTo = entry.kind === ENTRY_KIND.TRIM ? (decodeTrim(entry.body)?.upTo ?? 0) : 0
+              const body = upTo === 0 ? entry.body : encodeTrim({ upTo, beforeOffset: 0 })
+              return apply.call(this, { ...entry, body })
+            },
+        ),
+      // Each replica hides what it has freed, and no leader takes that for a loss.
+      replacingGetter(Partition, 'logStart', ({ replica }, start) =>
+        Math.max(start, replica.paxos.logStart.offset),
       ),
+      replacingGetter(LogBounds, 'logStart', ({ stored }, start) => Math.max(start, stored.offset)),
+      replacingGetter(LogBounds, 'unfreedCount', (_, count) => Math.max(0, count)),
+    ),
   },
   {
     name: 'replay-drops-rows',
