@@ -7,7 +7,7 @@ import { parquetHeader } from 'hyparquet/src/column.js'
 import {
   BlockBuilder,
   DamagedBlockError,
-  ROW_GROUP_BYTES,
+  ROW_GROUP,
 } from '../../../../src/services/log/blocks/block.ts'
 import { columnsOfSegments, haveSameRecords } from '../../../../src/services/log/blocks/columns.ts'
 import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
@@ -210,7 +210,7 @@ test('a builder takes the next row group while one is encoded, and then reports 
   const failures: ((error: Error) => void)[] = []
   const encodeGroup = () => new Promise<never>((_, reject) => failures.push(reject))
   const builder = new BlockBuilder({ ...PARQUET, encodeGroup }, 0)
-  const value = Buffer.alloc(ROW_GROUP_BYTES)
+  const value = Buffer.alloc(ROW_GROUP.bytes)
   const add = (offset: number) =>
     builder.add(packSegments(offset, offset + 1, [sampleRecord(offset, { value })]))
   await add(0)
