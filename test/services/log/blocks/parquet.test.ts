@@ -4,11 +4,7 @@ import { parquetMetadata, parquetReadObjects } from 'hyparquet'
 import { ByteWriter } from 'hyparquet-writer/src/bytewriter.js'
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js'
 import { parquetHeader } from 'hyparquet/src/column.js'
-import {
-  BlockBuilder,
-  DamagedBlockError,
-  ROW_GROUP,
-} from '../../../../src/services/log/blocks/block.ts'
+import { BlockBuilder, DamagedBlockError, ROW_GROUP } from '../../../../src/services/log/blocks/block.ts'
 import { columnsOfSegments, haveSameRecords } from '../../../../src/services/log/blocks/columns.ts'
 import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
 import { segmentsOf } from '../../../../src/services/log/port/copy.ts'
