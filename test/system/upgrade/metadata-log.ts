@@ -135,6 +135,8 @@ export const SAMPLE_LOG = [
   },
   { kind: 'skipLostIds', count: 100 },
   { kind: 'nameLeaders', leaders: [{ group: 1, broker: 2 }], atMs: 11 },
+  createTopic({ name: 'gone', config: { archive: true } }),
+  { kind: 'deleteTopic', name: 'gone', topicId: 'gone' },
   { kind: 'setDeletionsPaused', arePaused: true },
   { kind: 'forgetArchive', topicId: 'gone' },
 ] as readonly MetadataCommand[]
