@@ -138,7 +138,7 @@ function replace(): Promise<void> {
       let localBytes = 0
       await archived.until('orders', ({ localFrom, backlogBytes }, end) => {
         localBytes = (end - localFrom) * RECORD_BYTES
-        return backlogBytes < localRetentionBytes / 4 && localBytes < (4 / 3) * localRetentionBytes
+        return backlogBytes < localRetentionBytes / 4 && localBytes < 2 * localRetentionBytes
       })
       await plain.create('orders', {})
       await plain.fill('orders', localBytes)

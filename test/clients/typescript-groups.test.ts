@@ -358,3 +358,15 @@ test('acks a lone job at once, combines the next acks and their credit, and name
   await group.receive({ type: 'acked', id: group.sent('ack', 'id')[1], lost: ['0@2'] })
   assert.match(group.warnings.join(), /^The ack of record 0@2 of .* too late/)
 })
+
+test('says why it waits for the archive', async (t) => {
+  const group = await member(t)
+  const problem = {
+    code: 'archive-unavailable',
+    status: 503,
+    detail: 'S3 does not respond.',
+    retryable: true,
+  }
+  await group.receive({ type: 'error', sid: 1, problem })
+  assert.match(group.warnings.join(), /Cannot read archived records, still trying.*S3 does not respond/)
+})

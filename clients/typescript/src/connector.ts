@@ -72,6 +72,9 @@ export class Connector {
     if (end.kind === 'never-open') error = await this.#diagnose(url, end.credential)
     else if (isExpired(error)) error = await this.#probe()
     if (error !== undefined && !isWorthAnother(error)) throw error
+    // A broker reports this only after it has retried for a while, and other brokers are unlikely to do better.
+    if (error instanceof SynodProblem && error.code === 'archive-unavailable')
+      this.#reachability.warn(`Cannot read archived records, still trying. ${error.message}`)
     this.#brokers.moveOn(url)
     const pauseMs = Math.max(backoffMs(++this.#failures), isLimited(error) ? retryAfterMsOf(error) : 0)
     await pause(pauseMs, this.#options.signal).catch(() => undefined)

@@ -1,5 +1,5 @@
 // `synod archive`, and `synod topic files`.
-import { Option, type Command } from 'commander'
+import { InvalidArgumentError, Option, type Command } from 'commander'
 import { pages, type Schemas } from 'synod-client/api'
 import { sh } from '../../base/codec/shell-word.ts'
 import { duckdbQuery, sparkQuery } from '../../base/display/archive-query.ts'
@@ -103,6 +103,7 @@ export function addTopicFiles(topic: Command, output: Output): void {
     .addOption(
       mode('--query [engine]', 'print a query over these files', 'json')
         .choices(['duckdb', 'spark'])
+        .argParser(engine)
         .preset('duckdb'),
     )
     .addOption(mode('--verify', 'have the brokers download and check each file, and look for unknown ones'))
@@ -116,6 +117,11 @@ export function addTopicFiles(topic: Command, output: Output): void {
         ? showFiles(name, options, output)
         : repair(name, options.repair, options, output),
     )
+}
+
+function engine(text: string): string {
+  if (text === 'duckdb' || text === 'spark') return text
+  throw new InvalidArgumentError("Choose duckdb or spark. The topic's name goes before --query.")
 }
 
 async function listFiles(
@@ -205,6 +211,8 @@ function reportFaults(name: string, list: FileList, { json }: FilesOptions, outp
     unknownFiles.length > 0 && plural(unknownFiles.length, 'unknown file'),
   ]
   const hints = [
+    damaged.some(({ fault }) => fault === 'is missing') &&
+      'If the archive was moved, check first that the brokers use its new place: synod archive show',
     damaged.length > 0 && `If you have a copy of a damaged file, put it back into ${location}`,
     unknownFiles.length > 0 &&
       'An unknown file may hold records that a recovery has lost, or belong to a copy of this cluster.',

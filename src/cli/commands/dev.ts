@@ -18,6 +18,7 @@ interface DevOptions extends BrokerOptions {
   readonly port?: number
   readonly kafkaPort?: number
   readonly data: string
+  readonly archiveTarget?: string
   readonly apply?: string
   readonly json?: boolean
   readonly restart: boolean
@@ -59,7 +60,7 @@ export function addDev(program: Command, output: Output): void {
     .option('--webhooks-allow <list>', 'internal networks that webhooks may call in addition to localhost')
     .option(
       '--archive-target <target>',
-      'folder or s3://bucket/prefix for archived records (default: archive in --data)',
+      'folder or s3://bucket/prefix for archived records (default: the last one, or archive in --data)',
     )
     .option('--apply <file>', 'topics, groups and more to set up at each start, as with `synod apply`')
     .option('--json', 'print JSON lines')

@@ -53,6 +53,7 @@ interface EraseOptions extends ConfirmedOptions {
 }
 
 const TOPIC = '/v1/topics/{topic}'
+const ARCHIVE_SETTINGS = ['localRetentionMs', 'localRetentionBytes', 'archiveWithinMs'] as const
 
 export function addTopic(program: Command, output: Output): void {
   const topic = program
@@ -135,11 +136,19 @@ async function create(name: string, options: CreateOptions, output: Output): Pro
     options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, headers, body }),
   )
   const topic = data!
+  noteUnusedSettings(config ?? {}, topic, output)
   if (options.json === true) output.line(JSON.stringify(topic))
   else {
     const what = response.status === 201 ? `Created ${topic.name}` : `${topic.name} already exists`
     output.line(`${what} with ${plural(topic.partitions.length, 'partition')}.`)
   }
+}
+
+function noteUnusedSettings(changed: object, { config }: Schemas['Topic'], output: Output): void {
+  const unused = ARCHIVE_SETTINGS.find(
+    (name) => name in changed && config[name] !== DEFAULT_TOPIC_CONFIG[name],
+  )
+  if (unused !== undefined && !config.archive) output.note(`${unused} has no effect without archive=true.`)
 }
 
 async function show(name: string, options: ClientOptions, output: Output): Promise<void> {
@@ -211,6 +220,7 @@ async function set(
   if (options.yes !== true) await checkTopicChange(options.cluster, name, config)
   const params = { path: { topic: name } }
   const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { config } }))
+  noteUnusedSettings(config, topic, output)
   const changed = Object.entries(topic.config).filter(([field]) => field in config)
   output.line(
     options.json === true

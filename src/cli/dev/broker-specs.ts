@@ -24,14 +24,13 @@ export interface BrokerOptions {
   readonly allowedOrigins?: string
   readonly anyOriginTopics: string
   readonly webhooksAllow?: string
-  readonly archiveTarget?: string
 }
 
 /** The `synod serve` command of each broker. */
 export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
-  { host, memory, allowedOrigins, anyOriginTopics, webhooksAllow, archiveTarget }: BrokerOptions,
+  { host, memory, allowedOrigins, anyOriginTopics, webhooksAllow }: BrokerOptions,
   restartDelayMs: number | undefined,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
@@ -54,7 +53,7 @@ export function brokerSpecs(
       '--dev-restart': String(restartDelayMs ?? 'never'),
       '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
       '--webhooks-allow': webhooksAllow === undefined ? 'loopback' : `loopback,${webhooksAllow}`,
-      '--archive-target': archiveTarget ?? join(folder, 'archive'),
+      '--archive-target': cluster.archiveTarget ?? join(folder, 'archive'),
       '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),
       ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),

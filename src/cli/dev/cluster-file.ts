@@ -26,6 +26,8 @@ export interface DevClusterFile {
   readonly clusterSecret: string
   /** The address on which the brokers last listened. Commands with --data need it. */
   readonly host?: string
+  /** The last --archive-target. A start without it must not fall back to another place, or the files would be split between the two. */
+  readonly archiveTarget?: string
   readonly brokers: readonly DevBroker[]
 }
 
@@ -65,11 +67,17 @@ export function writeClusterFile(folder: string, content: DevClusterFile): void 
 }
 
 function parse(text: string): DevClusterFile | undefined {
-  const { version, clusterSecret, host, brokers } = jsonFieldsOf(text)
+  const { version, clusterSecret, host, archiveTarget, brokers } = jsonFieldsOf(text)
   if (version !== 1 || typeof clusterSecret !== 'string' || !/^[0-9a-f]{64,}$/.test(clusterSecret))
     return undefined
   if (!Array.isArray(brokers) || brokers.length === 0 || !brokers.every(isBroker)) return undefined
-  return { version, clusterSecret, ...(typeof host === 'string' ? { host } : {}), brokers }
+  return {
+    version,
+    clusterSecret,
+    ...(typeof host === 'string' && { host }),
+    ...(typeof archiveTarget === 'string' && { archiveTarget }),
+    brokers,
+  }
 }
 
 function isBroker(value: unknown): value is DevBroker {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { CommandError, EXIT } from '../process/errors.ts'
 import {
   newClusterSecret,
@@ -16,6 +16,7 @@ export interface ClusterRequest {
   readonly port?: number
   readonly kafkaPort?: number
   readonly host: string
+  readonly archiveTarget?: string
 }
 
 export interface PreparedCluster {
@@ -63,14 +64,27 @@ export async function prepareCluster(folder: string, request: ClusterRequest): P
       kafkaPort: kafkaPorts[index],
     }
   })
+  const archiveTarget = chooseArchiveTarget(before, request.archiveTarget, notes)
   const cluster: DevClusterFile = {
     version: 1,
     clusterSecret: before?.clusterSecret ?? newClusterSecret(),
     ...(request.host === LOOPBACK ? {} : { host: request.host }),
+    ...(archiveTarget === undefined ? {} : { archiveTarget }),
     brokers,
   }
   if (JSON.stringify(cluster) !== JSON.stringify(before)) writeClusterFile(folder, cluster)
   return { cluster, notes }
+}
+
+function chooseArchiveTarget(
+  before: DevClusterFile | undefined,
+  given: string | undefined,
+  notes: string[],
+): string | undefined {
+  if (given !== undefined) return given.includes('://') ? given : resolve(given)
+  if (before?.archiveTarget !== undefined)
+    notes.push(`The archive is at ${before.archiveTarget}, as at the last start.`)
+  return before?.archiveTarget
 }
 
 /** The ids of the brokers to run: the existing ones, plus new ones up to `requested`. Skips ids whose old data folder still exists. */

@@ -51,7 +51,9 @@ export function checkArchive(
     archive.deletedTopicCount > 0
       ? ` The files of ${plural(archive.deletedTopicCount, 'deleted topic')} are being removed.`
       : ''
-  return [ok('archive', `The archive at ${running[0]!.target} is reachable, and has ${size}.${deleted}`)]
+  return [
+    ok('archive', `The archive at ${running[0]!.target} is reachable. The topics list ${size}.${deleted}`),
+  ]
 }
 
 function* checkTargets(brokers: Archive['brokers']): Generator<Finding> {

@@ -1,7 +1,7 @@
 // Parsers of the values on a command line.
 import { readFileSync } from 'node:fs'
 import { InvalidArgumentError, Option } from 'commander'
-import { parseAmount } from '../../base/sizes.ts'
+import { parseAmount, unitOf } from '../../base/sizes.ts'
 import { A_DURATION, parseDuration } from '../../base/time/duration.ts'
 import { messageOf } from '../../base/errors.ts'
 import { CommandError, EXIT } from './errors.ts'
@@ -55,12 +55,13 @@ export function setting(
   if (name === undefined || value === undefined)
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
   if (name === 'schema') return { ...before, schema: schemaOf(value) }
-  return {
-    ...before,
-    [name]: /^(true|false|null)$/.test(value)
-      ? (JSON.parse(value) as unknown)
-      : (parseAmount(name, value) ?? value),
-  }
+  if (/^(true|false|null)$/.test(value)) return { ...before, [name]: JSON.parse(value) as unknown }
+  const [amount, unit] = [parseAmount(name, value), unitOf(name)]
+  if (amount === undefined && unit !== undefined)
+    throw new InvalidArgumentError(
+      `${name} takes ${unit === 'duration' ? A_DURATION : 'a size, such as 512KiB, 20MiB or 10GiB'}.`,
+    )
+  return { ...before, [name]: amount ?? value }
 }
 
 function schemaOf(value: string): unknown {

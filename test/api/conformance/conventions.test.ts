@@ -133,11 +133,13 @@ test('settings take the units that their names promise', () => {
     assert.doesNotMatch(path, FORBIDDEN_NAME)
     if (path.endsWith('Ms')) assert.equal(valueOfText(path, '1h30m'), 5_400_000, path)
   }
-  const texts = ['aMs=1h30m', 'aMs=20', 'aBytes=10GB', 'aBytes=2KiB', 'aBytes=1gb', 'aCount=1KiB']
+  const texts = ['aMs=1h30m', 'aMs=20', 'aBytes=10GB', 'aBytes=2KiB', 'aCount=1KiB']
   assert.deepEqual(
     texts.flatMap((text) => Object.values(setting(text))),
-    [5_400_000, 20, 1e10, 2_048, '1gb', '1KiB'],
+    [5_400_000, 20, 1e10, 2_048, '1KiB'],
   )
+  assert.throws(() => setting('aBytes=1gb'), /aBytes takes a size/)
+  assert.throws(() => setting('aMs=1y'), /aMs takes a duration/)
 })
 
 test('an age counts back from now, and a bare number is no time', (t) => {

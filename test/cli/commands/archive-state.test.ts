@@ -39,7 +39,7 @@ test('topic show, the topic list, doctor and the metrics follow the archive into
     [...items.map(({ stats }) => stats!.archivedBytes), totals!.archivedBytes],
     [bytes, undefined, bytes],
   )
-  assert.match((await findings())[0]!.sentence, /is reachable, and has 1 file/)
+  assert.match((await findings())[0]!.sentence, /is reachable\. The topics list 1 file/)
 
   renameSync(target, `${target}-unmounted`)
   await produce()

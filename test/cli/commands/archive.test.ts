@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { duckdbQuery, sparkQuery } from '../../../src/base/display/archive-query.ts'
 import { within } from '../../support/eventually.ts'
@@ -17,6 +17,8 @@ test('synod topic files lists, queries, verifies and repairs an archive @long', 
   assert.match(await synod('archive show'), /No topic has an archive\. To give a topic one/)
   assert.match(await synod('topic files orders'), /no archived files.*archive=true/)
   await assert.rejects(synod('topic files orders --query'), /no archived files/)
+  assert.match((await run('topic set orders localRetentionMs=1s')).err, /no effect without archive=true/)
+  await assert.rejects(synod('topic files --query orders'), /name goes before --query/)
   // Local limits delete nothing, so they need no --yes.
   await synod('topic set orders archive=true localRetentionMs=1s localRetentionBytes=1MiB')
   await released(broker.ports, 'orders', 5)
@@ -34,6 +36,14 @@ test('synod topic files lists, queries, verifies and repairs an archive @long', 
   await assert.rejects(synod(`topic files orders --yes --repair ${address}`), /is intact/)
 
   const bytes = readFileSync(address)
+  // The status follows each verification, in both directions.
+  rmSync(address)
+  assert.match((await run('topic files orders --verify')).err, /If the archive was moved/)
+  assert.match(await synod('topic show orders'), /has a problem.*is missing/)
+  writeFileSync(address, bytes)
+  await synod('topic files orders --verify')
+  assert.doesNotMatch(await synod('topic show orders'), /has a problem/)
+
   bytes[10]! ^= 1
   writeFileSync(address, bytes)
   const stray = join(dirname(address), 'stray.parquet')

@@ -45,7 +45,7 @@ test('synod group @long', async (t) => {
     const { name } = await scene([1], PARKING_QUEUE)
     await assert.rejects(run(`show g ${name}`), { hint: /topic first/ })
     await assert.rejects(run(`set ${name} g mode=ordered`), { exitCode: 64, hint: /--mode ordered/ })
-    await assert.rejects(run(`set ${name} g leaseMs=10sec`), { exitCode: 64, hint: /milliseconds/ })
+    await assert.rejects(run(`set ${name} g leaseMs=10sec`), /leaseMs takes a duration with its unit/)
     await assert.rejects(run(`replay ${name} g 6`), { exitCode: 64, message: /PARTITION@OFFSET/ })
     await assert.rejects(run(`replay ${name} g 0@99`), {
       exitCode: 1,

@@ -43,6 +43,14 @@ describe('prepareCluster', () => {
     assert.deepEqual((await prepareCluster(folder, { brokers: 3, host: HOST })).cluster, first.cluster)
   })
 
+  test('keeps the archive target of the last start', async (t) => {
+    const folder = tempDir(t)
+    await prepareCluster(folder, { port: 0, host: HOST, archiveTarget: 's3://moved' })
+    const { cluster, notes } = await prepareCluster(folder, { port: 0, host: HOST })
+    assert.equal(cluster.archiveTarget, 's3://moved')
+    assert.match(notes.join(), /The archive is at s3:\/\/moved/)
+  })
+
   test('assigns consecutive public ports from --port', async (t) => {
     const folder = tempDir(t)
     const [port = 0] = await freePorts(1, HOST, new Set())

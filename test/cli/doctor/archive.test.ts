@@ -62,7 +62,7 @@ test('doctor names each fault of the store once, and a backlog only when it is o
     await examined(t)
   await produce('a=1')
   await released()
-  await expectFindings(/^ok: The archive at memory is reachable, and has 1 file, /)
+  await expectFindings(/^ok: The archive at memory is reachable\. The topics list 1 file, /)
 
   bucket.state = 'read-only'
   await produce('b=1')

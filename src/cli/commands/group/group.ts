@@ -146,9 +146,7 @@ export function checkSettings(config: object): void {
       hint: sh`To create a group: synod group create TOPIC NAME --mode ${String(config.mode)}`,
     })
   const problem = groupSettings.boundsProblem(config)
-  if (problem === undefined) return
-  const unit = problem.field.endsWith('Ms') ? ' Write milliseconds, or a duration such as 10s or 5m.' : ''
-  throw new CommandError(EXIT.usage, problem.detail, { hint: `${problem.hint}${unit}` })
+  if (problem !== undefined) throw new CommandError(EXIT.usage, problem.detail, { hint: problem.hint })
 }
 
 async function set(run: GroupRun, config: object): Promise<void> {

@@ -92,10 +92,10 @@ export class FileUpkeep {
         block.state === 'stored' &&
         machine.archive.plannedAt(block.slot) === block &&
         sizes.get(fileNameOf(block)) !== block.bytes
-      return {
-        missing: before.filter(isMissing),
-        unknown: [...sizes.keys()].filter((name) => !known.has(name.replace(/\.new$/, ''))),
-      }
+      const missing = before.filter(isMissing)
+      const unknown = [...sizes.keys()].filter((name) => !known.has(name.replace(/\.new$/, '')))
+      if (missing.length + unknown.length === 0) this.#comparisons.recovered()
+      return { missing, unknown }
     })
   }
 
@@ -112,7 +112,13 @@ export class FileUpkeep {
   }
 
   /** Downloads a block and checks its checksums. Returns its fault, such as 'is missing', if it has one and is still in the list. */
-  verify(block: ArchivedBlock, holder = this.#uploads.holder): Promise<string | undefined> {
+  async verify(block: ArchivedBlock, holder = this.#uploads.holder): Promise<string | undefined> {
+    const fault = await this.#faultOf(block, holder)
+    this.#parts.reader.noteVerified(block, fault)
+    return fault
+  }
+
+  #faultOf(block: ArchivedBlock, holder: Holder): Promise<string | undefined> {
     const { target, replica, machine } = this.#parts
     return target.transfers.run(holder, async () => {
       await target.checkMarker()

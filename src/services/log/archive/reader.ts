@@ -53,14 +53,14 @@ export class ArchiveReader {
   /** The ends of the row groups that are being read, and the monotonic time at which each was begun. */
   readonly #begunAtMs = new Map<number, number>()
   #damage:
-    | { readonly block: ArchivedBlock; readonly position: number; readonly error: SynodError }
+    | { readonly block: ArchivedBlock; readonly position?: number; readonly error: SynodError }
     | undefined
 
   constructor(parts: ReaderParts) {
     this.#parts = { ...parts, clock: parts.host.loop.clock }
   }
 
-  /** The error of the last damaged file that a read has met, until that file is replaced or can be read again. */
+  /** The error of the last damaged file that a read or a verification has met, until that file is replaced or can be read again. */
   get damage(): SynodError | undefined {
     const { block, error } = this.#damage ?? {}
     return block !== undefined && this.#isStored(block) ? error : undefined
@@ -232,6 +232,12 @@ export class ArchiveReader {
         throw this.#damage.error
       },
     )
+  }
+
+  /** Takes over the result of a verification of the whole file, so that the status never contradicts it. */
+  noteVerified(block: ArchivedBlock, fault: string | undefined): void {
+    if (fault !== undefined) this.#damage = { block, error: this.damaged(block, fault) }
+    else if (this.#damage?.block === block) this.#damage = undefined
   }
 
   /** The error for a damaged file. `fault` follows its name, and `nextOffset` is where reading can go on. */
