@@ -10,6 +10,9 @@ import { findPartition } from './topics.ts'
 /** A page ends after this many partitions, even if they have no files, because it asks their leaders one after the other. */
 const PARTITIONS_PER_PAGE = 64
 
+/** What a verification or a repair pays before it begins. Its real cost is known only at its end, too late for concurrent calls. */
+const ADVANCE_BYTES = 1024 * 1024
+
 /** A place in the list of a topic's files. */
 interface FilePosition {
   readonly partition: number
@@ -44,7 +47,7 @@ export async function listFiles(caller: Caller, topic: Topic, query: TopicFileQu
   const { limit, verifies } = query
   if (verifies) {
     caller.authorize({ rule: 'manage', topic: topic.name })
-    meter.check('readBytesPerSecond')
+    payAdvance(caller)
   }
   const last = findPartition(topic, query.partition ?? topic.partitions.length - 1)
   let next: FilePosition | undefined = query.start ?? { partition: query.partition ?? 0, from: 0 }
@@ -79,6 +82,11 @@ export async function listFiles(caller: Caller, topic: Topic, query: TopicFileQu
   }
 }
 
+function payAdvance({ meter }: Caller): void {
+  meter.check('readBytesPerSecond')
+  meter.pay('readBytesPerSecond', ADVANCE_BYTES)
+}
+
 function locate(location: string | undefined, partition: number, name: string): Located {
   if (location !== undefined)
     return { partition, name, address: `${location}/partition=${partition}/${name}` }
@@ -89,12 +97,13 @@ function locate(location: string | undefined, partition: number, name: string): 
 
 /** See `ArchiveFiles.repair`. */
 export function repairFile(
-  { ports, meter }: Caller,
+  caller: Caller,
   topic: Topic,
   partition: number,
   name: string,
 ): Promise<RepairedFile> {
-  return ports.archive.repair({ topic, partition, holder: meter.holder }, name)
+  payAdvance(caller)
+  return caller.ports.archive.repair({ topic, partition, holder: caller.meter.holder }, name)
 }
 
 /** It asks every broker, and so waits in the queue for statistics. */

@@ -19,7 +19,7 @@ import {
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { decodeToken, encodeToken } from './delivery-token.ts'
 import { Inbox } from './inbox.ts'
-import { readLease, type LeaseContent } from './leased-records.ts'
+import { readLease, withinLease, type LeaseContent } from './leased-records.ts'
 import type { SettleCommand, EmptyReason } from './machine/commands.ts'
 import { toRuns } from './machine/runs.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
@@ -192,7 +192,8 @@ export class Deliveries {
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
     const topic = await topics.current({ topic: ref.topic.name, topicId: ref.topic.id, partitions })
     const origin = { topic, shard: shard.group, group, holder: ref.holder }
-    const content = await readLease(log, origin, lease, options)
+    const source = topic.config.archive ? withinLease(log, clock, lease.endsMs) : log
+    const content = await readLease(source, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
     // With an idempotency key, the client may have retried this fetch at another broker and received the same lease in full. So if the read

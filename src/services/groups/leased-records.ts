@@ -1,10 +1,13 @@
-import { SynodError } from '../../base/errors.ts'
+import { hasCode, SynodError } from '../../base/errors.ts'
+import { waitAtMost, type Timers } from '../../base/time/clock.ts'
+import { archiveUnavailable } from '../log/archive/target.ts'
 import type { FetchRequest, LeasedRecord } from './port/groups.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Topic } from '../../base/topic.ts'
 import { otherTermAt } from '../../base/terms.ts'
 import { recordsBetween } from '../log/records/committed-batch.ts'
+import type { CommittedBatch } from '../log/port/record.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
 import type { Lease, RecordRun } from './machine/commands.ts'
@@ -34,9 +37,39 @@ interface Origin {
   readonly holder: Holder | undefined
 }
 
+type LeaseSource = Pick<PartitionLog, 'batchAt'>
+
+/** How long a read waits once the archive has failed for another partition. That is enough for records that are on a disk. */
+const AFTER_FAILURE_MS = 200
+
+/**
+ * Gives up reads of an archived topic when half of the lease has passed. A slow store would otherwise let the lease expire inside the broker,
+ * which costs each record an attempt although no worker has seen it. `endsMs` is monotonic. Error: 'archive-unavailable'.
+ */
+export function withinLease(log: LeaseSource, clock: Timers, endsMs: number): LeaseSource {
+  const deadlineMs = (clock.nowMs() + endsMs) / 2
+  let waitMsMax = Infinity
+  return {
+    async batchAt(...place) {
+      try {
+        const waitMs = Math.max(0, Math.min(waitMsMax, Math.floor(deadlineMs - clock.nowMs())))
+        const found = await waitAtMost(clock, waitMs, log.batchAt(...place))
+        if (found !== undefined) return found as CommittedBatch | number
+        throw archiveUnavailable(
+          'The records could not be read in time for their lease.',
+          'Retry: the broker goes on loading them.',
+        )
+      } catch (error) {
+        if (hasCode(error, 'archive-unavailable')) waitMsMax = AFTER_FAILURE_MS
+        throw error
+      }
+    },
+  }
+}
+
 /** Reads up to `limit` records of a lease and `bytesMax` of keys and values, and the first one whatever its size. */
 export async function readLease(
-  log: Pick<PartitionLog, 'batchAt'>,
+  log: LeaseSource,
   { topic, shard, group, holder }: Origin,
   lease: Lease,
   { limit, bytesMax, reserve, signal }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve' | 'signal'>,

@@ -34,6 +34,7 @@ export class FileUpkeep {
   /** For each abandoned file that has been deleted once: the monotonic time from which no late upload can bring it back. */
   readonly #settledAtMs = new Map<number, number>()
   #compareAtMs: number | undefined
+  #isRepairing = false
 
   constructor(parts: ArchiveParts, uploads: Uploads) {
     this.#parts = parts
@@ -140,8 +141,17 @@ export class FileUpkeep {
     })
   }
 
-  /** See `ArchiveFiles.repair`. */
-  repair(name: string, holder: Holder | undefined): Promise<RepairedFile> {
+  /** See `ArchiveFiles.repair`. It refuses a second repair, because a queue of them would hold up the partition's uploads and erasures. */
+  async repair(name: string, holder: Holder | undefined): Promise<RepairedFile> {
+    if (this.#isRepairing)
+      throw new SynodError('overloaded', 'Another file of this partition is being repaired.', {
+        retryAfterMs: 1_000,
+      })
+    this.#isRepairing = true
+    return this.#repair(name, holder).finally(() => (this.#isRepairing = false))
+  }
+
+  #repair(name: string, holder: Holder | undefined): Promise<RepairedFile> {
     const { machine, replica } = this.#parts
     return this.#uploads.inTurn(async () => {
       const block = machine.archive.list.find((each) => fileNameOf(each) === name)

@@ -51,21 +51,32 @@ export class HistoryRetention {
     else this.#task.recovered()
   }
 
+  /** The size of the backlog is an estimate, and includes the copies of an erasure, so it must never decide what is deleted. */
   #bySize(): Promise<unknown> | undefined {
-    const { machine, replica, bounds, config } = this.#parts
+    const { machine, config } = this.#parts
     const { retentionBytes, onFull } = config()
     if (retentionBytes === null || onFull !== 'trim') return undefined
-    const backlogBytes = this.#backlogBytes()
-    let [surplus, beforeOffset] = [machine.archive.bytes + backlogBytes - retentionBytes, 0]
+    let [surplus, beforeOffset] = [machine.archive.bytes - retentionBytes, 0]
     for (const { bytes, next } of machine.archive.list) {
       if ((surplus -= bytes) < 0) break
       beforeOffset = next
     }
     if (beforeOffset > 0) return this.#trimmer.trim(beforeOffset)
-    if (backlogBytes < retentionBytes * BACKLOG_ALLOWANCE || !this.#isDue('backlog', RETRY_MS))
-      return undefined
-    const cutBytes = replica.logBytes - bounds.stored.logBytes - retentionBytes
-    return this.#trimUpTo(() => this.#trimmer.offsetAfter(cutBytes))
+    const mayBeTooLarge = this.#backlogBytes() >= retentionBytes * BACKLOG_ALLOWANCE
+    return mayBeTooLarge && this.#isDue('backlog', RETRY_MS)
+      ? this.#trimUpTo(() => this.#backlogCut(retentionBytes))
+      : undefined
+  }
+
+  /** The offset from which the newest records take `retentionBytes` on disk, or 0 if the backlog is smaller than that. */
+  async #backlogCut(retentionBytes: number): Promise<number> {
+    const { machine, replica, bounds } = this.#parts
+    const { offset, logBytes } = bounds.stored
+    const cutBytes = replica.logBytes - logBytes - machine.rounds.copiedBytes(offset) - retentionBytes
+    if (cutBytes <= 0 || bounds.holdsReplaced) return 0
+    const cut = await this.#trimmer.offsetAfter(cutBytes)
+    // The search counts from the start of the local log.
+    return cut > bounds.archivedBelow && bounds.stored.logBytes === logBytes ? cut : 0
   }
 
   #byAge(): Promise<unknown> | undefined {

@@ -83,8 +83,13 @@ test('the files of a topic are listed in pages over all partitions, with what is
     .expect(201)
   const verify = () =>
     api.get(`${ORDERS}/files?partition=1&verify=true`).auth(key.body.secret, { type: 'bearer' })
-  await verify().expect(200)
-  await verify().expect(problem('rate-limited'))
+  const statuses = pluck(await Promise.all([verify(), verify()]), 'status')
+  assert.deepEqual(new Set(statuses), new Set([200, 429]))
+  await api
+    .post(`${ORDERS}/partitions/0/repair`)
+    .auth(key.body.secret, { type: 'bearer' })
+    .send({ name: 'any' })
+    .expect(problem('rate-limited'))
 })
 
 test('without a target, a topic has no files and gets no archive', async (t) => {

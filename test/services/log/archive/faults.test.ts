@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { codeOf } from '../../../../src/base/errors.ts'
 import { brokerId, type GroupId } from '../../../../src/base/ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { recoveryText } from '../../../../src/cli/commands/cluster.ts'
@@ -110,7 +111,15 @@ test('a missing or corrupt file is never a gap: it blocks readers and erasures u
   bucket.files.set(first, saved)
   const operation = await erase('c')
   await cluster.until(() => assert.match(operation().problem ?? '', /does not match its checksum/))
-  await cluster.refused(archive.repair(ref, baseName(third)), 'invalid-field')
+  bucket.delayMs = 500
+  const repairs = await cluster.finish(
+    Promise.allSettled([1, 2].map(() => archive.repair(ref, baseName(third)))),
+  )
+  assert.deepEqual(
+    repairs.map((each) => each.status === 'rejected' && codeOf(each.reason)),
+    ['invalid-field', 'overloaded'],
+  )
+  bucket.delayMs = 0
   await cluster.refused(archive.repair(ref, '../../.synod-archive'), 'not-found')
   assert.deepEqual(await cluster.finish(archive.repair(ref, baseName(second))), {
     wasUnknown: false,

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { timeSpan } from '../../../../src/services/insight/time-search.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { readAll } from '../../../support/cluster.ts'
+import { pluck } from '../../../support/lists.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { archiveScene, MIB } from './scene.ts'
@@ -207,4 +209,48 @@ test('a new leader goes on where the log says, and deletes the file of an upload
   await cluster.until(() => assert.notEqual(brokerId(cluster.leaderOf(topic)), former))
   await released()
   assert.equal(await bucket.keys(), '0:a 1:b')
+})
+
+test('the copies of an erasure do not count towards the size limit, and neither does an estimate of the backlog @long', async (t) => {
+  const { cluster, bucket, produce, leader, erase } = await archiveScene(t, {
+    retentionBytes: 4 * MIB,
+    localRetentionMs: null,
+  })
+  for (let count = 0; count < 36; count++) {
+    await produce(`${count === 20 ? 'victim' : 'k'}=${randomBytes(64_000).toString('base64url')}`)
+    await cluster.pass(100)
+  }
+  await cluster.until(() => assert.equal(leader().archiver!.status.archivedBelow, 36))
+  const operation = await erase('victim')
+  await cluster.until(() => assert.equal(operation().state, 'done'), { withinMs: 30_000 })
+  bucket.state = 'read-only'
+  await produce('k=small')
+  await cluster.pass(3_000)
+  assert.equal(leader().logStart, 0)
+})
+
+test('a store that hangs costs the records of a queue no attempt @long', async (t) => {
+  const { cluster, bucket } = await archiveScene(t)
+  const topic = await cluster.topic('jobs', { archive: true, localRetentionMs: 2_000 }, 4)
+  const { groups } = cluster.ports(1)
+  for (const { partition } of topic.partitions)
+    await cluster.finish(cluster.append(1, topic, ['job'], { partition }))
+  await cluster.until(
+    () => {
+      for (const { group } of topic.partitions)
+        assert.equal(cluster.broker(1).partition(group)!.replica.paxos.logStart.offset, 1)
+    },
+    { withinMs: 30_000 },
+  )
+  const ref = { topic, name: 'workers' }
+  await cluster.finish(
+    groups.create(ref, { mode: 'queue', config: { leaseMs: 5_000, maxAttempts: 1 }, starts: [] }),
+  )
+  const fetch = () =>
+    groups.fetch(ref, { mode: 'queue', limit: 10, bytesMax: MIB, waitMs: 0, signal: undefined })
+  bucket.delayMs = 20_000
+  await cluster.refused(fetch(), 'archive-unavailable')
+  bucket.delayMs = 0
+  await cluster.pass(30_000)
+  assert.deepEqual(pluck((await cluster.finish(fetch())).records, 'attempt'), [1, 1, 1, 1])
 })
