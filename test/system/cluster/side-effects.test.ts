@@ -89,6 +89,8 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
     { apiKeyId: keyId },
   ],
   deleteIssuer: () => ['DELETE', '/v1/issuers/corp'],
+  // Consecutive scenes ask for opposite values, so that each request changes something.
+  updateArchive: ({ topic }) => ['PATCH', '/v1/archive', { deletionsPaused: /[02468]$/.test(topic) }],
 }
 
 const LEFT_OUT = [
@@ -97,6 +99,8 @@ const LEFT_OUT = [
   // These take one step, which needs other brokers, a member, a Kafka producer or a stopped partition.
   ...['moveLeader', 'moveReplicas', 'drainBroker', 'undrainBroker', 'removeBroker', 'rebalance'],
   ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction', 'resetPartition'],
+  // It needs a damaged file in an archive, and only its last step changes what readers see.
+  'repairFile',
   // Its own tests interrupt it at each step.
   'recoverCluster',
 ]
@@ -254,7 +258,7 @@ const SHOWN = [
 
 /** All that a client can see of the scene. Offsets that an aborted transaction has used do not count. */
 async function stateOf(send: Broker['send'], scene: Scene): Promise<unknown> {
-  const paths = [...SHOWN, `/v1/topics/${scene.topic}.new`, `/v1/api-keys/${scene.keyId}`]
+  const paths = [...SHOWN, '/v1/archive', `/v1/topics/${scene.topic}.new`, `/v1/api-keys/${scene.keyId}`]
   const shown = await Promise.all(paths.map((path) => send('GET', urlOf(scene, path))))
   const fields = [
     'config',
@@ -268,6 +272,7 @@ async function stateOf(send: Broker['send'], scene: Scene): Promise<unknown> {
     'parked',
     'nextOffset',
     'items',
+    'deletionsPaused',
   ]
   const lists = [
     'name',

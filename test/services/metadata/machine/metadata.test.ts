@@ -365,7 +365,8 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
       )
       rows.put(metadata.takeRows())
       restoredRows.put(restored.takeRows())
-      assert.deepEqual(restoredRows.text, rows.text)
+      // The order of an object's members may differ, because a restored object lacks those that were undefined.
+      assert.deepEqual(restoredRows.rows.map(parsed), rows.rows.map(parsed))
     }),
     { numRuns: scaled(200) },
   )
