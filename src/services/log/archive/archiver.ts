@@ -202,7 +202,7 @@ function interpolated(points: readonly LogPoint[], offset: number): LogPoint {
   return { offset, logBytes: low.logBytes + Math.floor(share * (high.logBytes - low.logBytes)) }
 }
 
-/** A trim that overtakes the archive is no failure: the next attempt begins at the new start of the log. */
+/** Ignores the error of a trim that has overtaken the archive, because the next attempt begins at the new start of the log. */
 function unlessTrimmed(error: unknown): undefined {
   if (!hasCode(error, 'offset-trimmed')) throw error
 }
