@@ -2,7 +2,7 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Topic } from '../../base/topic.ts'
 import { authorOf } from '../../services/access/principal.ts'
-import type { ArchiveFile, RepairedFile } from '../../services/log/port/archive.ts'
+import { noArchiveTarget, type ArchiveFile, type RepairedFile } from '../../services/log/port/archive.ts'
 import type { ClusterArchive } from '../../services/metadata/port/archive.ts'
 import type { Caller } from './caller.ts'
 import { findPartition } from './topics.ts'
@@ -88,11 +88,8 @@ function payAdvance({ meter }: Caller): void {
 }
 
 function locate(location: string | undefined, partition: number, name: string): Located {
-  if (location !== undefined)
-    return { partition, name, address: `${location}/partition=${partition}/${name}` }
-  throw new SynodError('archive-unavailable', 'This broker has no archive target.', {
-    hint: 'Start it with the same --archive-target as the other brokers.',
-  })
+  if (location === undefined) throw noArchiveTarget()
+  return { partition, name, address: `${location}/partition=${partition}/${name}` }
 }
 
 /** See `ArchiveFiles.repair`. */

@@ -206,8 +206,12 @@ export function topicNotFound(caller: Caller, name: string, config?: object): Sy
 export function findPartition(topic: Topic, partition: number): number {
   if (partition < topic.partitions.length) return partition
   throw new SynodError('partition-not-found', `Topic '${topic.name}' has no partition ${partition}.`, {
-    hint: `It has the partitions 0 to ${topic.partitions.length - 1}.`,
+    hint: `It has ${partitionRangeText(topic)}.`,
   })
+}
+
+export function partitionRangeText({ partitions: { length } }: Topic): string {
+  return length === 1 ? 'only partition 0' : `the partitions 0 to ${length - 1}`
 }
 
 /** The conditions of a PUT: it only creates, or it only changes this revision. */

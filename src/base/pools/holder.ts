@@ -1,6 +1,6 @@
 export const ANONYMOUS_GROUP = 'anonymous'
 
-/** The caller that a pool charges for the resources of a request or a connection. It is plain JSON. */
+/** The caller that a pool charges for the resources of a request or a connection. */
 export interface Holder {
   /** The caller's API key or issuer, or one name for all anonymous callers. Pools compare these first, as each can have many callers. */
   readonly group: string
@@ -8,6 +8,8 @@ export interface Holder {
   readonly caller: string
   /** Administrators have reserved capacity in each pool. */
   readonly isAdmin: boolean
+  /** Charges the caller's rate limit for bytes that come from the archive. Unlike the other fields, it does not travel to other brokers. */
+  readonly payForDownload?: (bytes: number) => void
 }
 
 /** The holder for an unauthenticated caller, of which only the address is known. */

@@ -49,6 +49,8 @@ export interface MemoryShares {
   readonly webhookBytesMax: number
   /** Memory for the files that are being built and uploaded. It limits their size. */
   readonly archiveBytesMax: number
+  /** The size of the cache for archived records. A reader needs about 1 MiB of it for each of its partitions. */
+  readonly archiveCacheBytes: number
   /** The most partitions that can be followed, summed over all readers (a count, not bytes). Beyond it, reads fail with 'overloaded'. */
   readonly followedPartitionsMax: number
 }
@@ -72,6 +74,7 @@ export function memoryShares(bytes: number): MemoryShares {
     waitingRequestBytesMax: bytes / 32,
     webhookBytesMax: Math.min(Math.max(bytes / 32, WEBHOOK_BYTES.min), WEBHOOK_BYTES.max),
     archiveBytesMax: Math.min(Math.max(bytes / 16, ARCHIVE_BYTES.min), ARCHIVE_BYTES.max),
+    archiveCacheBytes: bytes / 8,
     followedPartitionsMax: Math.floor(bytes / 8 / READER_BYTES),
   }
 }

@@ -83,6 +83,7 @@ export function checkPartitions(
   })
   if (findings.length > 0) return findings
   if (partitions.length === 0) return [ok('topics', 'There are no topics yet.')]
+  if (partitions.length === 1) return [ok('topics', 'The only partition has a leader and is in sync.')]
   return [ok('topics', `All ${partitions.length} partitions have a leader and are in sync.`)]
 }
 

@@ -19,15 +19,18 @@ import {
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { decodeToken, encodeToken } from './delivery-token.ts'
 import { Inbox } from './inbox.ts'
-import { readLease, withinLease, type LeaseContent } from './leased-records.ts'
+import { readLease, type LeaseContent } from './leased-records.ts'
 import type { SettleCommand, EmptyReason } from './machine/commands.ts'
 import { toRuns } from './machine/runs.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
+import { TimedReads } from './consumed/timed-reads.ts'
 
 /** After a leader change, the waiting fetches return to the new coordinator spread over this time. */
 const RETRY_SPREAD_MS = 250
 /** How long unreadable records are delayed. Meanwhile, the workers of a queue get the records of other partitions. */
 const UNREADABLE_DELAY_MS = 5_000
+/** The share of a lease that is left for the worker, however slow the reads are. */
+const WORKER_SHARE_MIN = 1 / 4
 /** How many times a fetch retries without a pause when all the offsets that it leased turn out to be gaps, as after compaction. */
 const VANISHED_LEASES_MAX = 100
 
@@ -187,13 +190,14 @@ export class Deliveries {
     { ref, options, shard, reply }: Fetch,
     lease: Granted,
   ): Promise<Fetched | 'vanished' | undefined> {
-    const { clock, log, topics } = this.#host
+    const { clock, topics } = this.#host
     const { group, lost } = reply!
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
     const topic = await topics.current({ topic: ref.topic.name, topicId: ref.topic.id, partitions })
     const origin = { topic, shard: shard.group, group, holder: ref.holder }
-    const source = topic.config.archive ? withinLease(log, clock, lease.endsMs) : log
-    const content = await readLease(source, origin, lease, options)
+    // A lease that expires inside the broker would cost each record an attempt, although no worker has seen it.
+    const reads = new TimedReads(this.#host, lease.endsMs - (lease.endsMs - clock.nowMs()) * WORKER_SHARE_MIN)
+    const content = await readLease(reads, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
     // With an idempotency key, the client may have retried this fetch at another broker and received the same lease in full. So if the read

@@ -1,19 +1,16 @@
-import { hasCode, SynodError } from '../../base/errors.ts'
-import { waitAtMost, type Timers } from '../../base/time/clock.ts'
-import { archiveUnavailable } from '../log/archive/target.ts'
+import { SynodError } from '../../base/errors.ts'
 import type { FetchRequest, LeasedRecord } from './port/groups.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Topic } from '../../base/topic.ts'
 import { otherTermAt } from '../../base/terms.ts'
 import { recordsBetween } from '../log/records/committed-batch.ts'
-import type { CommittedBatch } from '../log/port/record.ts'
-import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
 import type { Lease, RecordRun } from './machine/commands.ts'
 import { appendToRuns, type GrowingRun } from './machine/runs.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import { outputSource } from './delivery-token.ts'
+import type { TimedReads } from './consumed/timed-reads.ts'
 
 /** The result of reading a lease: its records, and its offset ranges split into delivered, left out and unreadable ones. */
 export interface LeaseContent {
@@ -37,39 +34,9 @@ interface Origin {
   readonly holder: Holder | undefined
 }
 
-type LeaseSource = Pick<PartitionLog, 'batchAt'>
-
-/** How long a read waits once the archive has failed for another partition. That is enough for records that are on a disk. */
-const AFTER_FAILURE_MS = 200
-
-/**
- * Gives up reads of an archived topic when half of the lease has passed. A slow store would otherwise let the lease expire inside the broker,
- * which costs each record an attempt although no worker has seen it. `endsMs` is monotonic. Error: 'archive-unavailable'.
- */
-export function withinLease(log: LeaseSource, clock: Timers, endsMs: number): LeaseSource {
-  const deadlineMs = (clock.nowMs() + endsMs) / 2
-  let waitMsMax = Infinity
-  return {
-    async batchAt(...place) {
-      try {
-        const waitMs = Math.max(0, Math.min(waitMsMax, Math.floor(deadlineMs - clock.nowMs())))
-        const found = await waitAtMost(clock, waitMs, log.batchAt(...place))
-        if (found !== undefined) return found as CommittedBatch | number
-        throw archiveUnavailable(
-          'The records could not be read in time for their lease.',
-          'Retry: the broker goes on loading them.',
-        )
-      } catch (error) {
-        if (hasCode(error, 'archive-unavailable')) waitMsMax = AFTER_FAILURE_MS
-        throw error
-      }
-    },
-  }
-}
-
 /** Reads up to `limit` records of a lease and `bytesMax` of keys and values, and the first one whatever its size. */
 export async function readLease(
-  log: LeaseSource,
+  log: Pick<TimedReads, 'batchAt'>,
   { topic, shard, group, holder }: Origin,
   lease: Lease,
   { limit, bytesMax, reserve, signal }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve' | 'signal'>,

@@ -5,6 +5,7 @@ import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { Coordinators } from '../../replication/shards/coordinators.ts'
 import type { Owners } from '../access/owner.ts'
+import type { FailedReadsOf } from '../log/archive/failed-reads.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
@@ -41,6 +42,7 @@ interface Given {
 interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly log: PartitionLog
+  readonly failedReadsOf: FailedReadsOf
   readonly logEvents: EventEmitter<{ removed: [log: GroupId] }>
   readonly directory: TopicDirectory
   readonly controller: ControllerCalls
@@ -57,12 +59,13 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
   const shardTopic = new ShardTopic({ partitions: config.groupShards, wallMs, checkpointEntries })
   node.hosting.addKind(shardTopic)
 
-  return ({ metadataGroup, log, logEvents, directory, controller, access }: Uses) => {
+  return ({ metadataGroup, log, failedReadsOf, logEvents, directory, controller, access }: Uses) => {
     const catchUp = () => controller.catchUp()
     const topics = new ConsumedTopics(metadata, catchUp)
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
     const times = { idleMs, offsetsExpiryMs: config.kafka.offsetsExpiryMs }
-    const host = { ...node, ...times, self: node.self.broker, owners: access, log, topics, ends }
+    const logs = { log, failedReadsOf, topics, ends }
+    const host = { ...node, ...times, ...logs, self: node.self.broker, owners: access }
     const follower: LogFollower = new LogFollower(host, () => coordinators.all())
     const coordinators = new Coordinators(node, {
       topic: shardTopic.name,

@@ -187,6 +187,11 @@ export class PartitionLog implements Log {
     return this.#batches.batchAt(placementOf(topic, partition).group, offset, fetch)
   }
 
+  /** What `batchAt` returns, if it is in memory. */
+  cachedBatchAt(topic: Topic, partition: number, offset: number): CommittedBatch | undefined {
+    return this.#batches.cached(placementOf(topic, partition).group, offset)
+  }
+
   /** The time of the first record at or after a committed offset, in epoch milliseconds. It loads at most one batch, and none from the archive. */
   async appendedAtMs(topic: Topic, partition: number, offset: number): Promise<number | undefined> {
     if (topic.config.archive) {
@@ -231,7 +236,7 @@ export class PartitionLog implements Log {
     const isUncommitted = position.kind === 'end' || (position.kind === 'timestamp' && position.isUncommitted)
     const anywhere = { position, freshness, isAnyReplica: true, isUncommitted, holder }
     try {
-      return await this.#nearest(group, neededEnd(0, freshness), freshness, {
+      const [offset, downloadedBytes] = await this.#nearest(group, neededEnd(0, freshness), freshness, {
         needsEnd: dependsOnEnd(position),
         isUncommitted,
         here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
@@ -240,11 +245,13 @@ export class PartitionLog implements Log {
             holder,
           }),
       })
+      holder?.payForDownload?.(downloadedBytes)
+      return offset
     } catch (error) {
       if (this.#needsLeader(error, placement, freshness))
         return this.resolve(topic, partition, position, { ...freshness, consistency: 'leader' }, holder)
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
-      for await (const offset of this.#askOthers(placement, resolve, anywhere)) return offset
+      for await (const [offset] of this.#askOthers(placement, resolve, anywhere)) return offset
       throw error
     }
   }
@@ -339,7 +346,7 @@ export class PartitionLog implements Log {
     return local !== undefined && needed <= readableEnd(local, isUncommitted) ? local : undefined
   }
 
-  #readAtLeader(request: ReadRequest): Promise<ReadResult> {
+  async #readAtLeader(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, isUncommitted } = request
     const call = {
       fromOffset,
@@ -352,9 +359,19 @@ export class PartitionLog implements Log {
       skipsAborted: request.skipsAborted,
       kafkaCodecMax: request.kafkaCodecMax,
       skipsArchiveWait: request.skipsArchiveWait,
+      holder: topic.config.archive ? request.holder : undefined,
       ...scanFieldsOf(request),
     }
-    return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
+    const read = await this.atLeader(
+      topic,
+      partition,
+      this.#calls.read,
+      call,
+      waitMs + READ_TIMEOUT_MS,
+      request,
+    )
+    request.holder?.payForDownload?.(read.downloadedBytes ?? 0)
+    return read
   }
 
   #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {

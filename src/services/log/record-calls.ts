@@ -62,20 +62,34 @@ type ReadHead = [
   nextOffset: number,
   scanned: Scanned | null,
   logEnd: number | null,
+  downloadedBytes: number | null,
 ]
 
 const READ_RESULT: Codec<ReadResult> = {
-  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false, scanned, logEnd }) {
+  encode({
+    batches,
+    nextOffset,
+    logStart,
+    highWatermark,
+    isPartial = false,
+    scanned,
+    logEnd,
+    downloadedBytes,
+  }) {
     const bodies = batches.map(batchBody)
     const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
       baseOffset,
       bodies[index]!.length,
       { slot, ballot },
     ])
-    return [[logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd], ...bodies]
+    return [
+      [logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd, downloadedBytes],
+      ...bodies,
+    ]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd] = head as ReadHead
+    const [logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd, downloadedBytes] =
+      head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, slotRef]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, slotRef),
@@ -88,6 +102,7 @@ const READ_RESULT: Codec<ReadResult> = {
       isPartial,
       ...(scanned && { scanned }),
       ...(typeof logEnd === 'number' && { logEnd }),
+      ...(typeof downloadedBytes === 'number' && { downloadedBytes }),
     }
   },
 }
@@ -115,30 +130,7 @@ export function defineRecordCalls(
       },
     }),
     findReceipt: defineFindReceipt(calls, registry),
-    read: calls.define({
-      name: 'read',
-      request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),
-      reply: READ_RESULT,
-      effect: 'read-only',
-      async run(request, { group, abort }) {
-        const partition = await freshEnough(registry, group, request.fromOffset, request)
-        const bounds = { ...request, signal: abort?.signal }
-        const read = isScan(request) ? scanner.scan(partition, bounds) : partition.read(bounds)
-        return mapDamage(read, `The records at offset ${request.fromOffset} cannot be read`)
-      },
-    }),
-    resolve: calls.define({
-      name: 'resolve',
-      request: jsonCodec<
-        { readonly position: LogPosition; readonly holder?: Holder | undefined } & Consistency
-      >(),
-      effect: 'read-only',
-      run: async (request, { group }) =>
-        mapDamage(
-          offsetOf(await freshEnough(registry, group, 0, request), request, scanner),
-          'The offset cannot be found',
-        ),
-    }),
+    ...defineReadCalls(calls, registry, scanner),
     finalEnd: calls.define({
       name: 'final-end',
       request: jsonCodec(z.int().positive()),
@@ -160,6 +152,51 @@ export function defineRecordCalls(
   }
 }
 
+function defineReadCalls(calls: CallTable, registry: Registry, scanner: Scanner) {
+  return {
+    read: calls.define({
+      name: 'read',
+      request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),
+      reply: READ_RESULT,
+      effect: 'read-only',
+      async run(request, { group, abort }): Promise<ReadResult> {
+        const partition = await freshEnough(registry, group, request.fromOffset, request)
+        const read = (holder: Holder | undefined) => {
+          const bounds = { ...request, signal: abort?.signal, holder }
+          const reading = isScan(request) ? scanner.scan(partition, bounds) : partition.read(bounds)
+          return mapDamage(reading, `The records at offset ${request.fromOffset} cannot be read`)
+        }
+        if (!partition.config.archive) return read(request.holder)
+        const [result, downloadedBytes] = await countingDownloads(request.holder, read)
+        return { ...result, downloadedBytes }
+      },
+    }),
+    resolve: calls.define({
+      name: 'resolve',
+      request: jsonCodec<
+        { readonly position: LogPosition; readonly holder?: Holder | undefined } & Consistency
+      >(),
+      effect: 'read-only',
+      async run(request, { group }) {
+        const partition = await freshEnough(registry, group, 0, request)
+        return countingDownloads(request.holder, (holder) =>
+          mapDamage(offsetOf(partition, request.position, holder, scanner), 'The offset cannot be found'),
+        )
+      },
+    }),
+  }
+}
+
+/** Adds the bytes that came from the archive to a result, because only the broker that has asked knows the caller's limits. */
+async function countingDownloads<Result>(
+  holder: Holder | undefined,
+  work: (holder: Holder | undefined) => Promise<Result>,
+): Promise<readonly [Result, downloadedBytes: number]> {
+  let downloadedBytes = 0
+  const result = await work(holder && { ...holder, payForDownload: (bytes) => (downloadedBytes += bytes) })
+  return [result, downloadedBytes]
+}
+
 /** The calls that remove records from a log, or report which were removed. */
 function defineRemovalCalls(calls: CallTable, registry: Registry) {
   return {
@@ -169,8 +206,8 @@ function defineRemovalCalls(calls: CallTable, registry: Registry) {
       async run(_, { group }) {
         const partition = registry.leading(group, Partition)
         await partition.replica.readBarrier()
-        // Add the trimmed range, which `partition.dropped` omits. The consumer group that asks may not know of the trim yet.
-        return [{ from: 0, below: partition.logStart }, ...partition.dropped]
+        // Add the trimmed range, which `bounds.dropped` omits. The consumer group that asks may not know of the trim yet.
+        return [{ from: 0, below: partition.logStart }, ...partition.bounds.dropped]
       },
     }),
     erase: calls.define<Erasure, Erased | null>({
@@ -255,7 +292,8 @@ export function dependsOnEnd({ kind }: LogPosition): boolean {
 
 async function offsetOf(
   partition: Partition,
-  { position, holder }: { readonly position: LogPosition; readonly holder?: Holder | undefined },
+  position: LogPosition,
+  holder: Holder | undefined,
   scanner: Scanner,
 ): Promise<number> {
   if (dependsOnEnd(position) && !partition.isCurrent) throw notLeader(partition.replica.paxos.leader)

@@ -17,6 +17,7 @@ import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
 import { archiveFiles } from './archive-calls.ts'
 import { describeArchiveMetrics } from './archive-metrics.ts'
+import { failedReadsInCluster } from './archive/failed-reads.ts'
 import { ArchiveTarget, type ArchiveMetadata, type ArchiveOptions } from './archive/target.ts'
 import { AppendCompressor } from './append-compressor.ts'
 import { BatchSource } from './batches/batch-source.ts'
@@ -27,7 +28,7 @@ import { SelectedReads } from './scan/selected-reads.ts'
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
-    readonly memory: { readonly batchCacheBytes: number; readonly archiveBytesMax: number }
+    readonly memory: Readonly<Record<'batchCacheBytes' | 'archiveBytesMax' | 'archiveCacheBytes', number>>
     readonly overrides?: { readonly archiveUploadMs?: number }
   }
   readonly archive: Pick<ArchiveOptions, 'store' | 'codec'>
@@ -46,7 +47,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
   const compressor = new AppendCompressor(paceReads)
   const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
-  const target = archiveTargetOf(node.metadata, given)
+  const target = archiveTargetOf(node, given)
   const logEvents = new EventEmitter<{ removed: [log: GroupId] }>()
   const records = recordsKind({
     onRemoval: (group) => logEvents.emit('removed', group),
@@ -92,6 +93,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
         log,
         logEvents,
         archive: { target, files },
+        failedReadsOf: failedReadsInCluster(node.router.calls, clock, target.failedReads),
         trim,
         forgetOffsets: forgetting(ownWrites, selected, batches),
       },
@@ -137,12 +139,17 @@ function logPort(
   }
 }
 
-function archiveTargetOf(metadata: ArchiveMetadata, { config, archive, mayBeCopy }: Given): ArchiveTarget {
-  const { archiveBytesMax } = config.memory
+function archiveTargetOf(
+  { metadata, clock }: Node<ArchiveMetadata>,
+  { config, archive, mayBeCopy }: Given,
+): ArchiveTarget {
+  const { archiveBytesMax, archiveCacheBytes } = config.memory
   return new ArchiveTarget(metadata, {
     ...archive,
     mayBeCopy,
     archiveBytesMax,
+    archiveCacheBytes,
+    nowMs: () => clock.nowMs(),
     uploadMs: config.overrides?.archiveUploadMs,
   })
 }

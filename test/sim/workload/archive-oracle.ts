@@ -119,7 +119,7 @@ export class ArchiveOracle {
     const slot = replica.appliedSlot
     if (slot <= (this.#newest.get(folder)?.slot ?? -1)) return
     // No release passes the empty offsets at the end of a round, until more records follow.
-    const isReleased = end === logEnd && Math.max(localStart, partition.copiedBelow) === logEnd
+    const isReleased = end === logEnd && Math.max(localStart, partition.bounds.copiedBelow) === logEnd
     const isAtRest = isReleased && fileCount === list.length
     this.#newest.set(folder, { topicId, slot, list: [...list], isAtRest })
   }

@@ -60,7 +60,7 @@ test('metrics and doctor show the traffic and the health of real brokers', async
     for (let time = 0; time < 2; time++)
       await within(WAIT_MS, async () => assert.ok((await send()).status < 300))
     await within(WAIT_MS, async () =>
-      assert.match((await runSynod(['doctor', '--url', url])).out, /^ok +All 1 partitions/m),
+      assert.match((await runSynod(['doctor', '--url', url])).out, /^ok +The only partition/m),
     )
     await call(url, '/v1/topics/orders/partitions/0/records?from=70&limit=5')
     await expectMetrics('records_stored_total{topic="orders"} 77', 'records_read_total{topic="orders"} 5')

@@ -10,6 +10,7 @@ import {
 } from '../../service/groups/kafka-consumer-admin.ts'
 import { heartbeatAsConsumer, leaveAsConsumer } from '../../service/groups/kafka-consumers.ts'
 import { findOffsetTopics } from '../../service/groups/kafka-offsets.ts'
+import { partitionRangeText } from '../../service/topics.ts'
 import { eachItem } from '../admin/each-item.ts'
 import { describeConsumersApi, MEMBER_EPOCH } from '../groups/consumers.ts'
 import { answerGroups, checkGroupId, unlessRejected } from '../groups/group-calls.ts'
@@ -140,10 +141,7 @@ const alterShareGroupOffsets = kafkaApi('AlterShareGroupOffsets', {
   async handle(request, call) {
     const results = await changeQueues(call, request, (topic, { partitions }) => {
       if (partitions.some(({ partitionIndex }) => topic.partitions[partitionIndex] === undefined))
-        throw new KafkaError(
-          'UNKNOWN_TOPIC_OR_PARTITION',
-          `The topic has the partitions 0 to ${topic.partitions.length - 1}.`,
-        )
+        throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `The topic has ${partitionRangeText(topic)}.`)
       const starts = new Map(
         partitions.map(({ partitionIndex, startOffset }) => [partitionIndex, startOffset]),
       )

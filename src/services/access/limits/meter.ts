@@ -64,7 +64,13 @@ export class Meter {
 
   /** The identity that this request or connection is accounted to in shared resources, such as memory and queues. */
   get holder(): Holder {
-    return (this.#holder ??= holderOf(this.#principal, this.#address))
+    return (this.#holder ??= this.#newHolder())
+  }
+
+  #newHolder(): Holder {
+    const holder = holderOf(this.#principal, this.#address)
+    if (this.#principal.limits.readBytesPerSecond === undefined) return holder
+    return { ...holder, payForDownload: (bytes) => this.pay('readBytesPerSecond', bytes) }
   }
 
   /** Throws 'rate-limited' if the caller's token bucket for this rate is empty. */

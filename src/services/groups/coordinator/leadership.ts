@@ -7,6 +7,7 @@ import { sleep, type Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Owners } from '../../access/owner.ts'
+import type { FailedReadsOf } from '../../log/archive/failed-reads.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { RecordTime } from '../../log/retention/checkpoint-ages.ts'
 import type { Metadata } from '../../metadata/machine/metadata.ts'
@@ -37,6 +38,7 @@ export interface CoordinatorHost {
   readonly metadata: Pick<Metadata, 'level'>
   readonly owners: Owners
   readonly log: PartitionLog
+  readonly failedReadsOf: FailedReadsOf
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
   readonly offsetsExpiryMs: number

@@ -7,10 +7,13 @@ import { matcherOf } from '../../log/port/selection.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, positionIn, unreadCount } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
+import { TimedReads } from '../consumed/timed-reads.ts'
 import type { ShardLeadership } from './leadership.ts'
 
 /** The most bytes of records that are read for one lease in order to hash their keys. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024
+/** The longest that those reads take, so that the fetch gets its reply before its call times out. */
+const HASHING_MS_MAX = 2_000
 
 const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
@@ -60,6 +63,7 @@ export async function withKeys(
   const keyed: LogRange[] = []
   if (topic === undefined) return keyed
   count = Math.min(count, GROUP_LIMITS.recordsPerDelivery)
+  const reads = new TimedReads(host, host.clock.nowMs() + HASHING_MS_MAX)
   let bytes = 0
   for (const log of logs) {
     if (log.sparse !== undefined) {
@@ -71,7 +75,7 @@ export async function withKeys(
     const end = Math.min(log.end, from + count)
     const hashes: (number | null)[] = []
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
-      const batch = await host.log.batchAt(topic, log.partition, offset).catch(ignoreExpected)
+      const batch = await Promise.resolve(reads.batchAt(topic, log.partition, offset)).catch(ignoreExpected)
       // Stop at a gap or a failed read. Once the coordinator knows that the log has gaps, `Lookahead` supplies the keys instead.
       if (typeof batch !== 'object' || !isDenseFrom(batch, offset)) break
       hashes.push(...keyHashes(batch).slice(batch.indexAt(offset), batch.indexAt(end)))

@@ -1,5 +1,5 @@
 import { ignoreExpected } from '../../../base/errors.ts'
-import { yieldTurn } from '../../../base/time/clock.ts'
+import { waitAtMost, yieldTurn } from '../../../base/time/clock.ts'
 import type { Compaction } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { isWithMember, positionIn } from '../machine/policy.ts'
@@ -11,7 +11,7 @@ import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 import { skipGaps } from './lost-records.ts'
 
-/** The most bytes that a fetch or a status call reads ahead, and (below) how long it keeps starting new reads. */
+/** The most bytes that a fetch or a status call reads ahead, and (below) how long it waits for them. */
 export const CALL_SCAN_BYTES = 16 * 1024 * 1024
 const CALL_SCAN_MS = 1_000
 const READ_BYTES_MAX = 256 * 1024
@@ -125,7 +125,7 @@ export class Lookahead {
       if (reads.length === 0) break
       for (const read of reads) if (!counted.has(read)) void read.then((byteCount) => (bytes += byteCount))
       for (const read of reads) counted.add(read)
-      await Promise.race(reads)
+      await waitAtMost(clock, Math.ceil(deadlineMs - clock.nowMs()), Promise.race(reads))
     }
     return bytes
   }

@@ -9,10 +9,9 @@ import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { ReadLimits } from '../batches/batch-source.ts'
 import { batchIndex, takeUpTo } from '../batches/offsets.ts'
 import type { Found } from '../batches/opened-batches.ts'
-import type { PageCache } from '../batches/page-cache.ts'
 import { DamagedBlockError, footerRange, readFooter, readRowGroup, type RowGroup } from '../blocks/block.ts'
 import { CodecFailedError } from '../blocks/codec-thread.ts'
-import type { BlockExtent } from '../port/archive.ts'
+import { archiveUnavailable, type BlockExtent } from '../port/archive.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { batchBody } from '../records/committed-batch.ts'
@@ -20,11 +19,11 @@ import { isMarkerBatch } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
 import { batchesOfSegment } from '../records/segments.ts'
 import type { TimeTest } from '../records/time-steps.ts'
-import { archiveUnavailable, fileNameOf, SMALL_REQUEST_MS, type ArchiveTarget } from './target.ts'
+import { fileNameOf, SMALL_REQUEST_MS, type ArchiveTarget } from './target.ts'
 
 /** How long a read waits for the store. It is shorter than the timeout of a forwarded read. The load goes on, and a retry finds its result. */
 const WAIT_MS = 3_500
-/** A reader gets as many row groups loaded ahead as it will read within `ms`. The cache evicts them if they wait for 2 s. */
+/** A reader gets as many row groups loaded ahead as it will read within `ms`. */
 const AHEAD = { ms: 1_500, groupsMax: 8 }
 /** How many readers of one partition can be recognized as reading on. */
 const READERS_MAX = 32
@@ -38,12 +37,11 @@ export interface ReaderParts {
   readonly group: GroupId
   readonly machine: RecordMachine
   readonly target: ArchiveTarget
-  readonly pages: PageCache
   readonly host: { readonly loop: { readonly clock: Clock } }
   replica(): AnyReplica
 }
 
-/** Reads the archived blocks of one replica. It loads whole row groups, which become pages of the broker's cache. */
+/** Reads the archived blocks of one replica. It loads whole row groups, which become pages of the archive's cache. */
 export class ArchiveReader {
   readonly #parts: ReaderParts & { readonly clock: Clock }
   /** Each block has its own pages, so that a block that replaces it never serves erased records. */
@@ -70,9 +68,23 @@ export class ArchiveReader {
    * Reads from an offset in a block, up to the end of its row group. `until` limits the read-ahead. Undefined if the block has been replaced
    * or trimmed meanwhile. Errors: 'archive-unavailable', 'overloaded', and 'archive-damaged' {nextOffset: the end of the damage}.
    */
-  read(block: ArchivedBlock, from: number, limits: ReadLimits, until: number): Promise<Found | undefined> {
+  async read(
+    block: ArchivedBlock,
+    from: number,
+    limits: ReadLimits,
+    until: number,
+  ): Promise<Found | undefined> {
+    const { target, group } = this.#parts
     const ifUncached = limits.skipsArchiveWait === true ? { batches: [], nextOffset: from } : undefined
-    return this.#awaited(block, this.#read(block, from, limits, until), ifUncached)
+    try {
+      const found = await this.#awaited(block, this.#read(block, from, limits, until), ifUncached)
+      target.failedReads.remove(group, from, found?.nextOffset ?? from)
+      return found
+    } catch (error) {
+      if (hasCode(error, 'archive-unavailable') || hasCode(error, 'archive-damaged'))
+        target.failedReads.add(group, from, error)
+      throw error
+    }
   }
 
   /** Waits for work on a block, as `read` describes. With `ifUncached`, it returns that instead of waiting for the store. */
@@ -126,7 +138,7 @@ export class ArchiveReader {
   }
 
   async #read(block: ArchivedBlock, from: number, limits: ReadLimits, until: number): Promise<Found> {
-    const { pages } = this.#parts
+    const { pages } = this.#parts.target
     const { holder } = limits
     const owner = this.#ownerOf(block)
     let page = pages.batchesAround(owner, from)
@@ -157,7 +169,8 @@ export class ArchiveReader {
   }
 
   async #loadAhead(from: number, until: number, count: number, holder: Holder | undefined): Promise<void> {
-    const { machine, pages, target } = this.#parts
+    const { machine, target } = this.#parts
+    const { pages } = target
     for (let [next, left] = [from, count]; left > 0 && next < until; left--) {
       const block = machine.archive.at(next)
       if (block === undefined) return
@@ -186,21 +199,21 @@ export class ArchiveReader {
   }
 
   #load(block: ArchivedBlock, group: RowGroup, holder: Holder | undefined): Promise<Batches> {
-    const { pages, target } = this.#parts
+    const { target } = this.#parts
     const key = `${block.slot} ${group.from}`
     const running = this.#loads.get(key)
     if (running !== undefined) return running
     const loading = this.#fetch(block, group, holder, async (bytes) => {
       const segments = await readRowGroup(target.codec, bytes, group)
       const batches = segments.flatMap((segment) => batchesOfSegment(segment.bytes, {}))
-      pages.add(this.#ownerOf(block), batches, 0)
+      target.pages.add(this.#ownerOf(block), batches, 0)
       return batches
     }).finally(() => this.#loads.delete(key))
     this.#loads.set(key, loading)
     return loading
   }
 
-  /** Downloads and decodes a part of a file, in the turn of the caller that first needs it. */
+  /** Downloads and decodes a part of a file, in the turn and at the cost of the caller that first needs it. */
   #fetch<Result>(
     block: ArchivedBlock,
     { position, bytes, next }: ByteRange & Pick<BlockExtent, 'next'>,
@@ -212,6 +225,7 @@ export class ArchiveReader {
       if (block.bytes === 0) throw new DamagedBlockError('was lost with a majority of the replicas')
       const file = target.fileOf(group, block)
       const found = await target.use((store) => store.get(file, { position, bytes }, SMALL_REQUEST_MS))
+      holder?.payForDownload?.(found?.length ?? 0)
       if (found !== undefined) return decode(found)
       // A store that is not the cluster's archive lacks every file, although none is lost.
       await target.checkMarker()

@@ -1,18 +1,22 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { ignoreExpected } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import { StoreError, type ObjectStore } from '../../../base/object-store/store.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { Placements } from '../../../replication/hosting/group-kind.ts'
 import { recordUnavailable } from '../batches/batch-source.ts'
+import { PageCache } from '../batches/page-cache.ts'
 import type { BlockCodec, RowGroup } from '../blocks/block.ts'
-import { archiveFolderOf } from '../port/archive.ts'
+import { archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
+import { FailedReads } from './failed-reads.ts'
 
 /** The time limit of a request that transfers at most one row group. */
 export const SMALL_REQUEST_MS = 30_000
 /** The time limit of an upload, from just before its plan. */
 const UPLOAD_MS = 60_000
+/** How long a row group waits for its reader. That is long, because a slow reader of many partitions would otherwise download it again. */
+const IDLE_MS_MAX = 30_000
 const FILE_BYTES_MIN = 256 * 1024
 /** No topic's name begins with a dot, so these files cannot collide with a topic's folder. */
 const MARKER = '.synod-archive'
@@ -25,6 +29,9 @@ export interface ArchiveOptions {
   readonly codec: BlockCodec
   /** The memory for the files that are being built. */
   readonly archiveBytesMax: number
+  /** The memory for the row groups that are being read. */
+  readonly archiveCacheBytes: number
+  readonly nowMs: () => number
   readonly uploadMs?: number | undefined
   /** Whether the cluster has yet to decide if it runs on copies of its data folders. */
   readonly mayBeCopy: () => boolean
@@ -39,6 +46,9 @@ export interface ArchiveMetadata extends Placements {
 /** This broker's access to the cluster's folder in the archive, and the limits that all its partitions share (DESIGN.md). */
 export class ArchiveTarget {
   readonly codec: BlockCodec
+  /** Row groups have their own cache, because each reader needs a whole one for each of its partitions. */
+  readonly pages: PageCache
+  readonly failedReads: FailedReads
   /** Reads have their own queue, so that a slow store never holds up reads from the disk. */
   readonly reads = new WorkQueue({
     name: 'archive-reads',
@@ -76,6 +86,8 @@ export class ArchiveTarget {
     this.#metadata = metadata
     this.#options = options
     this.codec = options.codec
+    this.pages = new PageCache(options.archiveCacheBytes, options.nowMs, IDLE_MS_MAX)
+    this.failedReads = new FailedReads(options.nowMs)
     this.uploadMs = options.uploadMs ?? UPLOAD_MS
     this.fileBytes = this.#fileBytesMax
   }
@@ -123,11 +135,7 @@ export class ArchiveTarget {
   /** Runs requests to the store. Error: 'archive-unavailable'. */
   async use<Result>(requests: (store: ObjectStore) => Promise<Result>): Promise<Result> {
     const { store } = this.#options
-    if (store === undefined)
-      throw archiveUnavailable(
-        'This broker has no archive target.',
-        'Start it with the same --archive-target as the other brokers.',
-      )
+    if (store === undefined) throw noArchiveTarget()
     try {
       const result = await requests(store)
       this.useCounts.succeeded++
@@ -161,12 +169,16 @@ export class ArchiveTarget {
   /** Writes a small file, calls `whileThere` with its name, and deletes it. Error: 'archive-unavailable'. */
   async probe(id: string, whileThere?: (name: string) => Promise<void>): Promise<void> {
     const name = `.probe-${id}`
-    await this.use((store) => store.put(this.pathOf(name), Buffer.from(id), SMALL_REQUEST_MS))
+    const remove = () => this.use((store) => store.remove(this.pathOf(name)))
     try {
+      await this.use((store) => store.put(this.pathOf(name), Buffer.from(id), SMALL_REQUEST_MS))
       await whileThere?.(name)
-    } finally {
-      await this.use((store) => store.remove(this.pathOf(name)))
+    } catch (error) {
+      // A write that has failed may still have created the file. The caller need not wait for a store that may hang.
+      remove().catch(ignoreExpected)
+      throw error
     }
+    await remove()
   }
 
   /** Throws 'archive-unavailable' if this broker must delete nothing, because another cluster may be using the same files. */
@@ -189,8 +201,4 @@ export class ArchiveTarget {
 /** The offset comes first and is padded, so that a listing is in the order of the log. */
 export function fileNameOf({ from, slot, chain }: ArchivedBlock): string {
   return `${String(from).padStart(16, '0')}-${slot}-${chain.toString(16).padStart(8, '0')}.parquet`
-}
-
-export function archiveUnavailable(detail: string, hint: string | undefined, cause?: unknown): SynodError {
-  return new SynodError('archive-unavailable', detail, { hint, retryAfterMs: 1_000, cause })
 }

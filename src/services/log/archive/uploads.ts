@@ -10,7 +10,7 @@ import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { ReadLimits } from '../batches/batch-source.ts'
 import type { Found } from '../batches/opened-batches.ts'
 import { BlockBuilder } from '../blocks/block.ts'
-import type { BlockFacts } from '../port/archive.ts'
+import { archiveUnavailable, type BlockFacts } from '../port/archive.ts'
 import { ARCHIVE_FILES_MAX, type ArchivedBlock } from '../records/archived-blocks.ts'
 import { encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
 import { encodeStep, type ArchiveStep } from '../records/compaction-steps.ts'
@@ -20,7 +20,7 @@ import { packSegments } from '../records/segments.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 import type { AddTask } from '../retention/trimming.ts'
 import type { ArchiveReader } from './reader.ts'
-import { archiveUnavailable, type ArchiveTarget } from './target.ts'
+import type { ArchiveTarget } from './target.ts'
 
 const STEP_TIMEOUT_MS = 10_000
 /** How much the archive's background work reads before it lets other work run. */

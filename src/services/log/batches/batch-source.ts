@@ -92,10 +92,6 @@ export class BatchSource {
     return tails.bytes + unread.bytes + pages.bytes
   }
 
-  get pages(): PageCache {
-    return this.#shared.pages
-  }
-
   open(owner: BatchOwner): ReplicaBatches {
     return new ReplicaBatches(owner, this.#shared)
   }
@@ -109,18 +105,18 @@ export class BatchSource {
     offset: number,
     fetch: () => Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>,
   ): Promise<CommittedBatch | number> {
-    let batch = this.#cached(group, offset)
+    let batch = this.cached(group, offset)
     if (batch === undefined && this.#fetching.has(group)) {
       // Concurrent readers usually want adjacent offsets, so the running fetch may load this one too.
       await this.#fetching.get(group)
-      batch = this.#cached(group, offset)
+      batch = this.cached(group, offset)
     }
     if (batch !== undefined) return batch
     const fetching = fetch().then(({ batches, nextOffset }) => {
       const [first] = batches
       if (first === undefined) return nextOffset
       // Cache the fetched batches, unless they came from the local replica, which has already cached them.
-      if (this.#cached(group, Math.max(offset, first.baseOffset)) === undefined)
+      if (this.cached(group, Math.max(offset, first.baseOffset)) === undefined)
         this.#shared.pages.add(group, batches)
       return first
     })
@@ -134,7 +130,8 @@ export class BatchSource {
     this.#shared.pages.clear(group)
   }
 
-  #cached(group: GroupId, offset: number): CommittedBatch | undefined {
+  /** The batch that holds `offset`, if `batchAt` would not have to load it. */
+  cached(group: GroupId, offset: number): CommittedBatch | undefined {
     const { replicas, pages } = this.#shared
     return replicas.get(group)?.cached(offset) ?? pages.find(group, offset)
   }

@@ -6,8 +6,6 @@ import { batchIndex, heldBytesOf, takeUpTo, type SizeLimits } from './offsets.ts
 export const PAGES_MAX = 256
 /** Pages that were read ahead may fill this part of the cache. The rest is left to pages that are read repeatedly. */
 const AHEAD_PART = 2 / 3
-/** A page that was read ahead may be evicted if its reader has not returned for this long. */
-const IDLE_MS_MAX = 2_000
 /** How long batches fetched from another broker stay valid. They must expire, because this broker is not notified of erasures. */
 export const FOREIGN_MS_MAX = 2_000
 
@@ -28,6 +26,7 @@ interface Page {
 export class PageCache {
   readonly #bytesMax: number
   readonly #nowMs: () => number
+  readonly #idleMsMax: number
   readonly #byOwner = new Map<PageOwner, Page[]>()
   /** The pages whose last batch is still unread, with the time of their last use. Least recently used first. */
   readonly #ahead = new Map<Page, number>()
@@ -35,7 +34,9 @@ export class PageCache {
   readonly #finished = new Set<Page>()
   #bytes = 0
 
-  constructor(bytesMax: number, nowMs: () => number) {
+  /** A page that is not read to its end may be evicted if its reader has not returned for `idleMsMax`. */
+  constructor(bytesMax: number, nowMs: () => number, idleMsMax = 2_000) {
+    this.#idleMsMax = idleMsMax
     this.#bytesMax = bytesMax
     this.#nowMs = nowMs
   }
@@ -80,7 +81,7 @@ export class PageCache {
 
   /** Whether this many more bytes may be read ahead. It first evicts the pages whose readers have not returned. */
   hasRoomAhead(bytes: number): boolean {
-    const idleMs = this.#nowMs() - IDLE_MS_MAX
+    const idleMs = this.#nowMs() - this.#idleMsMax
     let aheadBytes = bytes
     for (const [page, usedAtMs] of this.#ahead) {
       if (usedAtMs > idleMs) aheadBytes += page.bytes

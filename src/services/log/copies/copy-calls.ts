@@ -65,15 +65,8 @@ export function defineCopyCalls(
 
 /** Returns the log's bounds, and checks that it extends the `earlier` log. Equal chain values at a slot prove equal records up to it. */
 async function boundsOf(partition: Partition, earlier: string | undefined): Promise<MeasuredBounds> {
-  const {
-    logStart,
-    highWatermark: end,
-    logEnd,
-    rewrite,
-    copiedBelow,
-    markedCount,
-    archivedBlocks,
-  } = partition
+  const { logStart, highWatermark: end, logEnd, markedCount, archivedBlocks } = partition
+  const { rewrite, copiedBelow } = partition.bounds
   const open = [...partition.openTransactions()]
   const { appliedSlot } = partition.replica
   let readBytes = 0

@@ -1,3 +1,4 @@
+import { SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 
@@ -103,4 +104,15 @@ export interface ArchiveFiles {
 export function archiveFolderOf({ name, id }: { name: string; id: string }, partition?: number): string {
   // Query engines read `partition=N` as a column.
   return `${name}/${id}${partition === undefined ? '' : `/partition=${partition}`}`
+}
+
+export function archiveUnavailable(detail: string, hint: string | undefined, cause?: unknown): SynodError {
+  return new SynodError('archive-unavailable', detail, { hint, retryAfterMs: 1_000, cause })
+}
+
+export function noArchiveTarget(): SynodError {
+  return archiveUnavailable(
+    'This broker has no archive target.',
+    'Start it with the same --archive-target as the other brokers.',
+  )
 }

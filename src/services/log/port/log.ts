@@ -180,6 +180,8 @@ export interface ReadResult {
   readonly isLeaderless?: boolean
   /** What a scan has looked at. */
   readonly scanned?: Scanned | undefined
+  /** What another broker has downloaded from the archive for this read. */
+  readonly downloadedBytes?: number | undefined
 }
 
 /** The offset at which a reader must stop: the high watermark, or the log's end for an uncommitted read. `log` can be a replica. */

@@ -1,5 +1,6 @@
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { machineFailure } from '../../../replication/replica/state-machine.ts'
+import type { DroppedRange } from './compaction-steps.ts'
 import type { RecordMachine } from './record-machine.ts'
 import type { TimestampBlock } from './timestamp-index.ts'
 
@@ -57,6 +58,24 @@ export class LogBounds {
   get appendedFrom(): number {
     const { logStart, archive, rounds } = this.#machine
     return Math.max(logStart, archive.progress.value.localFrom, rounds.state.active.below)
+  }
+
+  /** A number that grows whenever compaction or an erasure may have removed records, even ones that were already trimmed. */
+  get rewrite(): number {
+    const { rounds, archive } = this.#machine
+    return Math.max(rounds.state.freeThrough, archive.progress.value.removedAt)
+  }
+
+  /** The records below this offset were rewritten by compaction, restored from a backup or released, and no longer carry transaction ids. */
+  get copiedBelow(): number {
+    const { rounds, restoredBelow, archive } = this.#machine
+    return Math.max(rounds.state.active.below, restoredBelow, archive.progress.value.localFrom)
+  }
+
+  /** The offset ranges in which records were removed without being superseded: erased records and expired tombstones. */
+  get dropped(): readonly DroppedRange[] {
+    const { rounds, archive } = this.#machine
+    return [{ from: 0, below: archive.progress.value.removedBelow }, ...rounds.state.dropped]
   }
 
   /** The bounds of the timestamps of the records that are not trimmed. */

@@ -52,7 +52,6 @@ export class CommittedRecords {
   readonly batches: ReplicaBatches
   readonly #parts: Parts
   readonly #bounds: LogBounds
-  readonly #source: BatchSource
   #archive: ArchiveReader | undefined
   #stopError: SynodError | undefined
 
@@ -60,14 +59,12 @@ export class CommittedRecords {
     this.group = group
     this.#parts = parts
     this.#bounds = parts.bounds
-    this.#source = source
     this.batches = source.open(this)
   }
 
   /** Created on first use, because most partitions have no archive. */
   get archive(): ArchiveReader {
-    const { group } = this
-    return (this.#archive ??= new ArchiveReader({ ...this.#parts, group, pages: this.#source.pages }))
+    return (this.#archive ??= new ArchiveReader({ ...this.#parts, group: this.group }))
   }
 
   get appendedFrom(): number {

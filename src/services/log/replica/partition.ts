@@ -37,9 +37,8 @@ import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { encodeStep, isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
+import { encodeStep, isCompactionStep } from '../records/compaction-steps.ts'
 import { CommittedRecords } from './committed-records.ts'
-import type { TimestampBlock } from '../records/timestamp-index.ts'
 import { Sealing } from './sealing.ts'
 import { WaitingReaders } from './waiting-readers.ts'
 
@@ -68,6 +67,7 @@ export function recordsKind(resources: Omit<RecordResources, 'replays' | 'rounds
 export class Partition implements HostedGroup, Participant {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
+  readonly bounds: LogBounds
   readonly appends = new RunningAppends()
   keys: PartitionKeys | undefined
   readonly #self: BrokerId
@@ -79,7 +79,6 @@ export class Partition implements HostedGroup, Participant {
   readonly #readers: WaitingReaders
   #uncommittedReaders: WaitingReaders | undefined
   readonly #allInSyncAcks: AllInSyncAcks
-  readonly #bounds: LogBounds
   readonly #cleanup: Cleanup
   readonly #ownLag: OwnLag
   #config: TopicConfig
@@ -94,8 +93,8 @@ export class Partition implements HostedGroup, Participant {
     this.#shared = { host, time, topicOf: options.topicOf, configureKeys: options.configureKeys }
     this.#config = config
     const machine = (this.#machine = new RecordMachine(config))
-    this.#bounds = new LogBounds(machine, this)
-    const parts = { machine, bounds: this.#bounds, host, time, target: options.target }
+    this.bounds = new LogBounds(machine, this)
+    const parts = { machine, bounds: this.bounds, host, time, target: options.target }
     this.#records = new CommittedRecords(this.group, batches, { ...parts, replica: () => this.replica })
     this.#batches = this.#records.batches
     this.#machine.restore(options.rows, applied)
@@ -157,18 +156,6 @@ export class Partition implements HostedGroup, Participant {
     return this.#config.origin !== null && this.#machine.takesCopies
   }
 
-  /** A number that grows whenever compaction or an erasure may have removed records, even ones that were already trimmed. */
-  get rewrite(): number {
-    const { rounds, archive } = this.#machine
-    return Math.max(rounds.state.freeThrough, archive.progress.value.removedAt)
-  }
-
-  /** The records below this offset were rewritten by compaction, restored from a backup or released, and no longer carry transaction ids. */
-  get copiedBelow(): number {
-    const { rounds, restoredBelow, archive } = this.#machine
-    return Math.max(rounds.state.active.below, restoredBelow, archive.progress.value.localFrom)
-  }
-
   get markedCount(): number {
     return this.#machine.transactions.markedCount
   }
@@ -178,10 +165,6 @@ export class Partition implements HostedGroup, Participant {
     return this.#records.entryAt(at)
   }
 
-  get timestampBlocks(): readonly TimestampBlock[] {
-    return this.#bounds.timestampBlocks
-  }
-
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
     return this.#machine.logStart
@@ -189,7 +172,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** The first offset that is read from the disk. Any readable records below it are in the archive. */
   get localStart(): number {
-    return this.#bounds.localStart
+    return this.bounds.localStart
   }
 
   get archivedBlocks(): ArchivedBlocks {
@@ -210,12 +193,6 @@ export class Partition implements HostedGroup, Participant {
   get compactionSlot(): number {
     const { rounds, archive } = this.#machine
     return Math.max(rounds.state.active.slot, archive.progress.value.removedAt)
-  }
-
-  /** The offset ranges in which records were removed without being superseded: erased records and expired tombstones. */
-  get dropped(): readonly DroppedRange[] {
-    const { rounds, archive } = this.#machine
-    return [{ from: 0, below: archive.progress.value.removedBelow }, ...rounds.state.dropped]
   }
 
   /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */

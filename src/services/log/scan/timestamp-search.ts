@@ -44,7 +44,7 @@ export class TimestampSearch {
   /** Returns the offset of the matching record, or `NO_RECORD`. Fails with 'overloaded' if the search takes too long. */
   async run(): Promise<number> {
     const { timestampMs, isUncommitted } = this.#position
-    const { logStart, timestampBlocks } = this.#partition
+    const { logStart, timestampBlocks } = this.#partition.bounds
     const last = readableEnd(this.#partition, isUncommitted)
     const readable = timestampBlocks
       .map((each) => ({ ...each, from: Math.max(each.from, logStart), end: Math.min(each.end, last) }))

@@ -75,8 +75,11 @@ test('the files of a topic are listed in pages over all partitions, with what is
 
   // The responses alone would stay within this limit.
   const limits = { readBytesPerSecond: 10_000 }
-  await ports.log.put(ports.topics.known('orders')!, 1, [{ value: randomBytes(200_000).toString('hex') }])
-  await released(ports, 'orders', 1, 1)
+  await ports.log.put(ports.topics.known('orders')!, 1, [
+    { value: randomBytes(200_000).toString('hex') },
+    { value: 'short' },
+  ])
+  await released(ports, 'orders', 2, 1)
   const key = await api
     .post('/v1/api-keys')
     .send({ name: 'ops', grants: ['admin'], limits })
@@ -90,6 +93,16 @@ test('the files of a topic are listed in pages over all partitions, with what is
     .auth(key.body.secret, { type: 'bearer' })
     .send({ name: 'any' })
     .expect(problem('rate-limited'))
+
+  // The response has a few bytes, but the row group also has the long record.
+  const reader = await api
+    .post('/v1/api-keys')
+    .auth(key.body.secret, { type: 'bearer' })
+    .send({ name: 'peek', grants: ['admin'], limits })
+    .expect(201)
+  const peek = () => api.get(`${ORDERS}/partitions/1/records/1`).auth(reader.body.secret, { type: 'bearer' })
+  await peek().expect(200, 'short')
+  await peek().expect(problem('rate-limited'))
 })
 
 test('without a target, a topic has no files and gets no archive', async (t) => {
@@ -135,6 +148,11 @@ test('no reader skips a file that is out of reach or missing, and all go on once
     assert.match(err, /with the offsets 0 to 2, is missing/)
   }
   assert.deepEqual(receiver.requests, [])
+  const { out } = await runHere(['webhook', 'show', 'orders', 'shop', '--url', url])
+  assert.match(
+    out.replaceAll(/\s+/g, ' '),
+    /Blocked.* Record 0@0 cannot be read from the archive.* is missing/i,
+  )
 
   writeFileSync(address, bytes)
   for (const path of paths) await api.get(path).expect(200)

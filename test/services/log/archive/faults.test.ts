@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { codeOf } from '../../../../src/base/errors.ts'
 import { brokerId, type GroupId } from '../../../../src/base/ids.ts'
+import { StoreError } from '../../../../src/base/object-store/store.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { recoveryText } from '../../../../src/cli/commands/cluster.ts'
 import { recoveryJson } from '../../../../src/services/metadata/port/operation.ts'
@@ -31,6 +32,18 @@ test('a topic gets no archive unless all brokers share one, and the problem name
     assert.match((await cluster.refused(create(cluster, {}), 'archive-not-ready')).message, reason)
     assert.deepEqual([...shared.files.keys()], [])
   }
+})
+
+test('a check of the store whose response is lost leaves no file behind', async (t) => {
+  const bucket = new Bucket()
+  const cluster = await TestCluster.start(t, { size: 1, archive: () => bucket })
+  const put = bucket.put.bind(bucket)
+  t.mock.method(bucket, 'put', async (name: string, bytes: Uint8Array) => {
+    await put(name, bytes)
+    throw new StoreError('temporary', 'The connection broke.')
+  })
+  await cluster.refused(create(cluster, {}), 'archive-not-ready')
+  assert.deepEqual([...bucket.files.keys()], [])
 })
 
 test('a cluster that has yet to record its id writes nothing outside of its folder', async (t) => {
@@ -250,10 +263,10 @@ test('backups learn that a new block lacks erased records, even if it was read f
   await cluster.finish(alter({ localRetentionMs: 1_000 }))
   await cluster.until(() => assert.equal(leader().localStart, 2))
   assert.equal(await keysAt(cluster.leaderOf(topic)), '0:a 1:b')
-  const { rewrite } = leader()
+  const { rewrite } = leader().bounds
   finishUpload()
   await cluster.until(() => assert.equal(operation().state, 'done'))
-  assert.ok(leader().rewrite > rewrite)
+  assert.ok(leader().bounds.rewrite > rewrite)
 })
 
 test('a leader that returns after an erasure cannot store the block that it has read before @long', async (t) => {

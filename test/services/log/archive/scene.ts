@@ -3,6 +3,7 @@ import type { TestContext } from 'node:test'
 import { StoreError, type ByteRange } from '../../../../src/base/object-store/store.ts'
 import { sleep, type Clock } from '../../../../src/base/time/clock.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
+import type { MemoryShares } from '../../../../src/broker/config/memory.ts'
 import { readRowGroup } from '../../../../src/services/log/blocks/block.ts'
 import { PARQUET } from '../../../../src/services/log/blocks/parquet.ts'
 import { keyOfRecord } from '../../../../src/services/log/records/record-codec.ts'
@@ -69,10 +70,13 @@ export class Bucket extends MemoryObjectStore {
 }
 
 /** Three brokers that share a bucket, and a topic with an archive. */
-export async function archiveScene(t: TestContext, config: Partial<TopicConfig> = {}) {
+export async function archiveScene(t: TestContext, config: Partial<TopicConfig> = {}, memory?: MemoryShares) {
   const bucket = new Bucket()
   const overrides = { archiveUploadMs: UPLOAD_MS }
-  const cluster = await TestCluster.start(t, { archive: () => bucket, config: { overrides } })
+  const cluster = await TestCluster.start(t, {
+    archive: () => bucket,
+    config: { overrides, ...(memory && { memory }) },
+  })
   bucket.clock = cluster.clock
   const topic = await cluster.topic('orders', { ...QUICK, ...config })
   const leader = () => partitionOn(cluster, cluster.leaderOf(topic), topic)
@@ -115,6 +119,19 @@ export async function archiveScene(t: TestContext, config: Partial<TopicConfig> 
         },
         { withinMs: 30_000 },
       ),
+    /** Creates the topic `jobs`, and waits until each partition has these values only in the archive. */
+    async archivedTopic(partitionCount: number, values: readonly string[]) {
+      const jobs = await cluster.topic('jobs', QUICK, partitionCount)
+      for (const { partition } of jobs.partitions)
+        await cluster.finish(cluster.append(1, jobs, values, { partition }))
+      const isReleased = () => {
+        for (const { id } of cluster.brokers)
+          for (const { group } of jobs.partitions)
+            assert.equal(cluster.broker(id).partition(group)!.replica.paxos.logStart.offset, values.length)
+      }
+      await cluster.until(isReleased, { withinMs: 30_000 })
+      return jobs
+    },
     /** Starts an erasure, and returns a function that gives its state. */
     async erase(...keys: string[]) {
       const { id } = await cluster.finish(cluster.ports(1).operations.erase(topic.name, keys, BY_OPERATOR))

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { brokerId } from '../../../../src/base/ids.ts'
+import { MEMORY_BYTES_MIN, memoryShares } from '../../../../src/broker/config/memory.ts'
 import { timeSpan } from '../../../../src/services/insight/time-search.ts'
+import { PARQUET_MAGIC } from '../../../../src/services/log/blocks/block.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { readAll } from '../../../support/cluster.ts'
-import { pluck } from '../../../support/lists.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { archiveScene, MIB } from './scene.ts'
@@ -171,7 +172,7 @@ test('an erasure replaces the blocks with its keys or with trimmed records, and 
   await produce('a=2', 'c=1')
   await cluster.until(() => assert.ok(leader().archivedBlocks.garbageCount > 0))
   bucket.lateMs = undefined
-  const [operation, { rewrite }] = [await erase('a'), leader()]
+  const [operation, { rewrite }] = [await erase('a'), leader().bounds]
   await produce('a=3')
   await cluster.until(() => assert.equal(operation().state, 'done'), { withinMs: 60_000 })
   assert.deepEqual(operation().subject, { kind: 'erase', topic: 'orders', keyCount: 1, recordCount: 2 })
@@ -179,7 +180,7 @@ test('an erasure replaces the blocks with its keys or with trimmed records, and 
   await released()
   assert.equal(await bucket.keys(), '2:b 4:c 5:a')
   for (const id of cluster.ids) assert.equal(await keysAt(id, 1), '2:b 4:c 5:a')
-  assert.ok(leader().rewrite > rewrite)
+  assert.ok(leader().bounds.rewrite > rewrite)
 })
 
 test('an erasure that leaves a block without records keeps the later ones readable @long', async (t) => {
@@ -229,28 +230,47 @@ test('the copies of an erasure do not count towards the size limit, and neither 
   assert.equal(leader().logStart, 0)
 })
 
-test('a store that hangs costs the records of a queue no attempt @long', async (t) => {
-  const { cluster, bucket } = await archiveScene(t)
-  const topic = await cluster.topic('jobs', { archive: true, localRetentionMs: 2_000 }, 4)
-  const { groups } = cluster.ports(1)
-  for (const { partition } of topic.partitions)
-    await cluster.finish(cluster.append(1, topic, ['job'], { partition }))
-  await cluster.until(
-    () => {
-      for (const { group } of topic.partitions)
-        assert.equal(cluster.broker(1).partition(group)!.replica.paxos.logStart.offset, 1)
-    },
-    { withinMs: 30_000 },
+test('a slow reader of more partitions than the batch cache holds downloads each row group once @long', async (t) => {
+  const memory = { ...memoryShares(MEMORY_BYTES_MIN), batchCacheBytes: MIB }
+  const { cluster, bucket, archivedTopic } = await archiveScene(t, {}, memory)
+  const topic = await archivedTopic(8, Array<string>(4).fill(CHUNK))
+  const before = bucket.getCount
+  for (const fromOffset of [0, 1, 2, 3]) {
+    for (const { partition } of topic.partitions)
+      await cluster.finish(cluster.ports(1).log.read({ ...readAll(topic), partition, fromOffset }))
+    await cluster.pass(3_000)
+  }
+  // The footer and the row group of each file.
+  assert.equal(bucket.getCount - before, 2 * 8)
+})
+
+test('a caller pays once for each download, also if the leader does it for another broker @long', async (t) => {
+  const { cluster, bucket, topic, produce, released, follower } = await archiveScene(t)
+  for (const key of 'abcd') {
+    await produce(`${key}=${CHUNK}`, `${key}=later`)
+    await released()
+  }
+  const { log } = cluster.ports(follower())
+  const { files } = await cluster.finish(
+    cluster.ports(1).archive.files({ topic, partition: 0 }, { from: 0, limit: 9 }),
   )
-  const ref = { topic, name: 'workers' }
-  await cluster.finish(
-    groups.create(ref, { mode: 'queue', config: { leaseMs: 5_000, maxAttempts: 1 }, starts: [] }),
-  )
-  const fetch = () =>
-    groups.fetch(ref, { mode: 'queue', limit: 10, bytesMax: MIB, waitMs: 0, signal: undefined })
-  bucket.delayMs = 20_000
-  await cluster.refused(fetch(), 'archive-unavailable')
-  bucket.delayMs = 0
-  await cluster.pass(30_000)
-  assert.deepEqual(pluck((await cluster.finish(fetch())).records, 'attempt'), [1, 1, 1, 1])
+  let paidBytes = 0
+  const holder = {
+    group: 'key',
+    caller: '',
+    isAdmin: false,
+    payForDownload: (bytes: number) => void (paidBytes += bytes),
+  }
+  const [local, atLeader] = [undefined, { consistency: 'leader' } as const]
+  for (const [index, freshness] of [local, atLeader, local, atLeader].entries()) {
+    const { from, lastMs, bytes } = files[index]!
+    paidBytes = 0
+    // Otherwise the reads would look like one reader that goes on, and gets the next file loaded ahead.
+    await cluster.pass(2_000)
+    if (index >= 2)
+      await cluster.finish(log.resolve(topic, 0, { kind: 'time', timeMs: lastMs }, freshness, holder))
+    for (const fromOffset of [from, from + 1])
+      await cluster.finish(log.read({ ...readAll(topic), fromOffset, freshness, holder }))
+    assert.equal(paidBytes, bytes - PARQUET_MAGIC.length, `${bucket.blocks[index]}`)
+  }
 })

@@ -31,6 +31,7 @@ export function brokerConfig(
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       batchCacheBytes: swarm.batchCacheBytes,
+      archiveCacheBytes: swarm.batchCacheBytes,
       appendQueueBytesMax: swarm.appendQueueBytesMax,
     },
   }

@@ -17,6 +17,7 @@ import {
   type GroupState,
   type GroupSummary,
   type GroupVerdict,
+  type RecordId,
   type UnfinishedRecord,
 } from '../../port/status.ts'
 import type { DeadLetterBlocker } from '../dead-letters.ts'
@@ -43,6 +44,8 @@ export interface Facts extends Omit<GroupSummary, 'verdict' | 'kafka'> {
   readonly undecidedPartitions?: number
   /** The partitions whose last records an open transaction hides, oldest first. `lag` does not count those records. */
   readonly heldBack?: readonly (HeldBack & { readonly partition: number })[]
+  /** A record that the group is waiting for, and why it cannot be read from the archive. */
+  readonly unreadable?: (RecordId & { readonly reason: string }) | undefined
   /** An open transaction that acknowledges records of the group. */
   readonly transaction?: TransactionRef | undefined
   /** Whether an open transaction has kept offsets of the group staged for at least `HELD_BACK_MS`. */
@@ -105,6 +108,12 @@ const RULES: readonly Rule[] = [
     ({ paused }) => paused,
     (facts) =>
       `${behind(facts)} ${facts.kafka?.use === 'classic' ? 'Kafka’s classic consumers ignore a pause, so stop them instead.' : 'It delivers no records until it is resumed.'}`,
+  ],
+  [
+    'blocked',
+    ({ unreadable }) => unreadable !== undefined,
+    ({ unreadable: record, ...facts }) =>
+      `${behind(facts)} Record ${record!.partition}@${record!.offset} cannot be read from the archive. ${record!.reason}`,
   ],
   [
     'blocked',
