@@ -11,19 +11,23 @@ const FAILURES_MAX = 256
 const SHARED_MS = 500
 const REPLY_MS = 1_000
 
-export interface FailedRead {
-  /** The partition's Paxos group. */
-  readonly group: GroupId
+interface FailedRead {
+  readonly partition: number
   readonly offset: number
   /** The error's message and hint. */
   readonly reason: string
+}
+
+interface Failure extends Omit<FailedRead, 'partition'> {
+  readonly group: GroupId
+  readonly atMs: number
 }
 
 /** The offsets at which reads of the archive have lately failed at this broker. They explain why a consumer group makes no progress. */
 export class FailedReads {
   readonly #nowMs: () => number
   /** Oldest first. */
-  readonly #failures = new Map<string, FailedRead & { readonly atMs: number }>()
+  readonly #failures = new Map<string, Failure>()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -44,9 +48,13 @@ export class FailedReads {
         this.#failures.delete(key)
   }
 
-  of(groups: ReadonlySet<GroupId>): FailedRead[] {
+  /** The recent failures in a topic, given the Paxos group of each of its partitions. */
+  of(groups: readonly GroupId[]): FailedRead[] {
     const sinceMs = this.#nowMs() - KEPT_MS
-    return [...this.#failures.values()].filter(({ group, atMs }) => atMs > sinceMs && groups.has(group))
+    return [...this.#failures.values()].flatMap(({ group, offset, reason, atMs }) => {
+      const partition = atMs > sinceMs ? groups.indexOf(group) : -1
+      return partition < 0 ? [] : { partition, offset, reason }
+    })
   }
 }
 
@@ -57,7 +65,7 @@ export function failedReadsInCluster(calls: CallTable, clock: Timers, own: Faile
   const call = calls.define<GroupId[], FailedRead[]>({
     name: 'archive-failed-reads',
     effect: 'read-only',
-    run: async (groups) => own.of(new Set(groups)),
+    run: async (groups) => own.of(groups),
   })
   const rounds = new WeakMap<Topic, { readonly atMs: number; readonly found: Promise<FailedRead[]> }>()
   return (topic) => {

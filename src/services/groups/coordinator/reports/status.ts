@@ -2,7 +2,13 @@
 import { mapConcurrently } from '../../../../base/collections.ts'
 import { ignoreExpected } from '../../../../base/errors.ts'
 import { yieldTurn } from '../../../../base/time/clock.ts'
-import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
+import type {
+  GroupPartitionStatus,
+  GroupStatus,
+  GroupSummary,
+  RecordId,
+  UnfinishedRecord,
+} from '../../port/status.ts'
 import { HELD_BACK_MS, type Topic } from '../../../../base/topic.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
 import { visitRecords } from '../../machine/record-views.ts'
@@ -14,7 +20,7 @@ import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
-import { verdictOf, type Facts } from './verdict.ts'
+import { verdictOf } from './verdict.ts'
 import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 
 /** A report yields to the event loop after this many groups, so that heartbeats get through. */
@@ -93,9 +99,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
   const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
   const { work, overdueMs } = surveyWork(leadership, group)
   const unreadMs = await unreadAgeMs(coordinator, group, topic, views, partitions)
-  const unreadable = topic.config.archive
-    ? await unreadableRecord(leadership, group, topic, views)
-    : undefined
+  const failedReads = topic.config.archive ? await leadership.host.failedReadsOf(topic) : []
   const idleFetches = fetches.waitingIn(group)
   const kafka = kafkaUseOf(leadership, group)
   const measured = {
@@ -140,26 +144,20 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
     idleFetches,
     heldBack,
-    unreadable,
+    unreadable: failedReads.find((record) => isAwaited(group, views, record)),
     ...transactionFacts(leadership, group),
     lately: lagSamples.lately(group),
   })
   return withHeldBack({ ...measured, verdict }, partitions, heldBack, leadership.host.wallMs())
 }
 
-/** A record that the group is waiting for, and that a broker has lately failed to read from the archive. */
-async function unreadableRecord(
-  { host }: ShardLeadership,
-  { partitions }: ConsumerGroup,
-  topic: Topic,
+/** Whether the record is the next of its partition, or one that the group has begun and not finished. */
+function isAwaited(
+  group: ConsumerGroup,
   views: readonly GroupPartitionView[],
-): Promise<Facts['unreadable']> {
-  for (const { group, offset, reason } of await host.failedReadsOf(topic)) {
-    const partition = topic.partitions.findIndex((placement) => placement.group === group)
-    if (offset === views[partition]?.nextOffset || partitions[partition]?.records?.byOffset.has(offset))
-      return { partition, offset, reason }
-  }
-  return undefined
+  { partition, offset }: RecordId,
+) {
+  return offset === views[partition]?.nextOffset || group.partitions[partition]?.records?.byOffset.has(offset)
 }
 
 function transactionFacts({ machine, host }: ShardLeadership, group: ConsumerGroup) {
