@@ -155,7 +155,8 @@ test('no reader skips a file that is out of reach or missing, and all go on once
   )
 
   writeFileSync(address, bytes)
-  for (const path of paths) await api.get(path).expect(200)
+  // A read can still join a download that began while the file was missing.
+  for (const path of paths) await within(10_000, () => api.get(path).expect(200))
   await within(10_000, () => next().expect('Record-Offset', '0'))
   await within(20_000, () => assert.equal(receiver.requests.length, 3))
 })
