@@ -8,8 +8,8 @@ import { mapConcurrently } from '../src/base/collections.ts'
 import { Report } from './support/runner/report.ts'
 import { watchTests } from './support/runner/watchdog.ts'
 
-/** Tests that need processes of their own belong to the long tier, except for the smoke tests and the table of rights. */
-const LONG_FILES = /^system\/(?!smoke\/|access\/matrix\/)|\.solo\./
+/** Tests that need processes of their own belong to the long tier, except for the smoke tests. */
+const LONG_FILES = /^system\/(?!smoke\/)|\.solo\./
 /** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */
 const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
 /**
@@ -19,7 +19,6 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['system/browser', /^system\/browser\//],
   ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
-  ['system/access/matrix', /^system\/access\/matrix\//],
   ['api/http', /^api\/http\/(?!ws\/)/],
   ['services', /^services\//],
   ['base, consensus, replication', /^(?:base|consensus|replication)\//],

@@ -50,7 +50,7 @@ test('each version of Metadata lists all topics, and finds one by its name or it
   )
 })
 
-test('Metadata creates a topic only if the client allows that', async () => {
+test('Metadata creates a topic only if the client allows that @long', async () => {
   const ask = async (name: string, allowAutoTopicCreation: boolean) =>
     (await client.call('Metadata', { topics: [{ name }], allowAutoTopicCreation })).topics[0]!
   assert.equal((await ask('new', false)).errorCode, KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)

@@ -135,7 +135,7 @@ test('the copying of dead letters stays stopped after a restore @long', async (t
   assert.equal(await isStopped('stopped'), false)
 })
 
-test('a tenant restores its own topic, but opens no other term', async (t) => {
+test('a tenant restores its own topic, but opens no other term @long', async (t) => {
   const { source, folder } = await startBackupScene(t)
   await source.topic('own', 1)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()

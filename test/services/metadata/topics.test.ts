@@ -212,7 +212,7 @@ test('a create whose controller dies on the way is done once', async (t) => {
   assert.deepEqual(directory(asker).list({ prefix: '', after: '', limit: 10 }), [topic])
 })
 
-test('a delete whose controller dies on the way may be done', async (t) => {
+test('a delete whose controller dies on the way may be done @long', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   const first = controller()

@@ -52,7 +52,7 @@ test('pages of a copy restore a partition, also in a body that is larger than a 
   await api.get(`${copyPath('source')}?until=2503`).expect(problem('offset-out-of-range'))
 })
 
-test('a topic with an origin rejects produces and transactions, and any other topic rejects copies', async (t) => {
+test('a topic with an origin rejects produces and transactions, and any other topic rejects copies @long', async (t) => {
   const { api, refused, ports } = await openGateway(t)
   await ports.topics.add('restored', 1, RESTORING)
   await api

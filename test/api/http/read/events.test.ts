@@ -130,7 +130,7 @@ test('a trim that overtakes an open stream is a reset, and the stream goes on @l
   assert.deepEqual(pluck(seen.records(), 'place'), ['0@0', '0@3'])
 })
 
-test('an id beyond the end of a restored topic is a reset', async (t) => {
+test('an id beyond the end of a restored topic is a reset @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const id = encodeCursor({

@@ -67,7 +67,7 @@ test('the names that Kafka’s tools choose are valid @long', async () => {
     assert.equal((await create({ name, numPartitions: 1, replicationFactor: 1 })).errorCode, 0, name)
 })
 
-test('a client may choose the brokers, also of added partitions, and two replicas get a third', async () => {
+test('a client may choose the brokers, also of added partitions, and two replicas get a third @long', async () => {
   assert.equal(
     (await create({ name: 'placed', assignments: assigned([3, 1], [2, 3]).toReversed() })).errorCode,
     0,
@@ -82,7 +82,7 @@ test('a client may choose the brokers, also of added partitions, and two replica
   ])
 })
 
-test('a request that cannot be met gets Kafka’s error, with and without validateOnly', async () => {
+test('a request that cannot be met gets Kafka’s error, with and without validateOnly @long', async () => {
   await cluster.topic('taken')
   const cases: [Asked, keyof typeof KAFKA_ERROR][] = [
     [{ name: 'taken' }, 'TOPIC_ALREADY_EXISTS'],

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test } from '../../../support/runner/tiers.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { subscription, WireMember } from '../groups/wire-member.ts'
 import { client, cluster } from './cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
 
-test('consumers of all three protocols wait for a topic that is being restored, and create no group in it', async () => {
+test('consumers of all three protocols wait for a topic that is being restored, and create no group in it @long', async () => {
   const live = await cluster.topic('live')
   const topic = await cluster.topic('half', 1, { origin: 'a backup' })
   const path = `${cluster.url}/v1/topics/half`

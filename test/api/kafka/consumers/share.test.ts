@@ -116,7 +116,7 @@ test('a fetch takes only its partitions, waits in several topics, and keeps to i
   )
 })
 
-test('a share consumer and an HTTP worker divide the records of one group', async () => {
+test('a share consumer and an HTTP worker divide the records of one group @long', async () => {
   const { topic, sharer, status } = await scene('mixed-queue')
   await produce(topic, 'abc')
   assert.equal((await sharer.fetch([[topic, 0]], { ...LONG, maxRecords: 2 })).records, 'a#1 b#1')

@@ -90,7 +90,7 @@ test('offsets keep their metadata, may be anywhere, and are the positions of the
   assert.deepEqual(await tool.offsets('missing'), [-1])
 })
 
-test('a queue is not taken for a group without offsets, in any version', async () => {
+test('a queue is not taken for a group without offsets, in any version @long', async () => {
   await cluster.ports.groups.create(
     { topic: orders, name: 'jobs' },
     { mode: 'queue', config: {}, starts: [] },

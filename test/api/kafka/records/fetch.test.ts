@@ -57,7 +57,7 @@ test(
   },
 )
 
-test('an error ends a Fetch at once, and concerns only its partition', SOON, async () => {
+test('an error ends a Fetch at once, and concerns only its partition @long', SOON, async () => {
   const topic = await cluster.topic('errors', 2)
   await produceTo(client, topic, recordBatch(['a']))
   const { OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION } = KAFKA_ERROR

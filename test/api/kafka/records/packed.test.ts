@@ -51,7 +51,7 @@ async function fetchBytes({ name }: Topic, fetchOffset: number, version: number)
   return (await client.call('Fetch', { topics }, version)).responses[0]!.partitions[0]!.records!
 }
 
-test('a consumer gets the bytes of each codec as they were sent, unless it predates zstd', async () => {
+test('a consumer gets the bytes of each codec as they were sent, unless it predates zstd @long', async () => {
   const topic = await cluster.topic('packed-codecs')
   for (const [index, text] of Object.values(JAVA_BATCHES).entries()) {
     const batch = Buffer.from(text, 'base64')

@@ -13,7 +13,7 @@ async function overHttp(path: string, init?: RequestInit) {
   return (await response.json()) as { records: Record<string, unknown>[] }
 }
 
-test('each version of Produce stores a batch, and each version of Fetch returns it', async () => {
+test('each version of Produce stores a batch, and each version of Fetch returns it @long', async () => {
   const topic = await cluster.topic('versions')
   const values: string[] = []
   for (let version = 3; version <= 13; version++) {
@@ -88,7 +88,7 @@ test('a batch of 10,000 records gets consecutive offsets @long', async () => {
   assert.deepEqual((await fetchFrom(client, topic, [1_500]))[0]!.values, values.slice(1_500))
 })
 
-test('pipelined requests keep their order at every broker, whatever each has to wait for', async () => {
+test('pipelined requests keep their order at every broker, whatever each has to wait for @long', async () => {
   const topic = await cluster.topic('pipelined', 3)
   const zstd = Buffer.from(JAVA_BATCHES.zstd, 'base64')
   for (const partition of [0, 1, 2]) {

@@ -18,7 +18,7 @@ async function create(client: WireClient, counts: Record<string, number>, valida
   )
 }
 
-test('a key manages only its own topics, within its limit of partitions', async () => {
+test('a key manages only its own topics, within its limit of partitions @long', async () => {
   const { text } = await newKey(cluster, ['manage:mine-*'], { limits: { partitions: 3 } })
   const client = await connectWith(cluster, text)
   for (const validateOnly of [true, false])

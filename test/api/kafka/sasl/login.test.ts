@@ -95,7 +95,7 @@ test('after version 0 of the handshake, messages have no header', async () => {
   await assert.rejects((await begin('PLAIN')).say('\0u\0wrong'), ConnectionClosed)
 })
 
-test('SCRAM does not reveal which keys exist, and a proof works only once', async () => {
+test('SCRAM does not reveal which keys exist, and a proof works only once @long', async () => {
   const outcomes = []
   for (const user of [key.id, 'AAAAAAAAAAAA', 'anonymous']) {
     const [first, second] = [await beginScram(user), await beginScram(user)]

@@ -142,7 +142,7 @@ test('live readers with a selection @long', async (t) => {
   })
 })
 
-test('a broker remembers a bounded number of keys whose readers have left', () => {
+test('a broker remembers a bounded number of keys whose readers have left @long', () => {
   const commons = { timers: new VirtualClock(), seed: 1, idleKeyCount: 0 }
   const start: ReadResult = { batches: [], nextOffset: 0, logStart: 0, highWatermark: 0 }
   const watch = new KeyWatch(commons, start, () => new Promise(() => {}))

@@ -207,7 +207,7 @@ test('an erasure says why its rounds fail, and ends when they no longer do @long
   await done(operation)
 })
 
-test('a broker that restarts during the purge does not make the others purge again', async (t) => {
+test('a broker that restarts during the purge does not make the others purge again @long', async (t) => {
   const { cluster, erase, done, waits, holding } = await scene(t)
   const [steady, restarted] = cluster.brokers.filter(({ control }) => !control.group.isController)
   const purges = t.mock.method(steady!.store, 'purge').mock
