@@ -346,7 +346,7 @@ export class PartitionLog implements Log {
     return local !== undefined && needed <= readableEnd(local, isUncommitted) ? local : undefined
   }
 
-  async #readAtLeader(request: ReadRequest): Promise<ReadResult> {
+  #readAtLeader(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, isUncommitted } = request
     const call = {
       fromOffset,
@@ -362,16 +362,13 @@ export class PartitionLog implements Log {
       holder: topic.config.archive ? request.holder : undefined,
       ...scanFieldsOf(request),
     }
-    const read = await this.atLeader(
-      topic,
-      partition,
-      this.#calls.read,
-      call,
-      waitMs + READ_TIMEOUT_MS,
-      request,
-    )
-    request.holder?.payForDownload?.(read.downloadedBytes ?? 0)
-    return read
+    const reading = this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
+    const pay = call.holder?.payForDownload
+    if (pay === undefined) return reading
+    return reading.then((read) => {
+      pay(read.downloadedBytes ?? 0)
+      return read
+    })
   }
 
   #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {

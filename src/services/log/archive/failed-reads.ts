@@ -11,7 +11,7 @@ const FAILURES_MAX = 256
 const SHARED_MS = 500
 const REPLY_MS = 1_000
 
-interface FailedRead {
+export interface FailedRead {
   readonly partition: number
   readonly offset: number
   /** The error's message and hint. */
@@ -21,6 +21,10 @@ interface FailedRead {
 interface Failure extends Omit<FailedRead, 'partition'> {
   readonly group: GroupId
   readonly atMs: number
+}
+
+export function reasonOf({ message, hint }: SynodError): string {
+  return hint === undefined ? message : `${message} ${hint}`
 }
 
 /** The offsets at which reads of the archive have lately failed at this broker. They explain why a consumer group makes no progress. */
@@ -33,28 +37,32 @@ export class FailedReads {
     this.#nowMs = nowMs
   }
 
-  add(group: GroupId, offset: number, { message, hint }: SynodError): void {
+  add(group: GroupId, offset: number, error: SynodError): void {
     const key = `${group} ${offset}`
-    const reason = hint === undefined ? message : `${message} ${hint}`
     this.#failures.delete(key)
-    this.#failures.set(key, { group, offset, reason, atMs: this.#nowMs() })
+    this.#failures.set(key, { group, offset, reason: reasonOf(error), atMs: this.#nowMs() })
     if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value!)
   }
 
-  /** Forgets the failures in a range that has just been read. */
+  /** Forgets the failures in a range that has just been read. It also drops the expired ones, so that later reads have none to look at. */
   remove(group: GroupId, from: number, next: number): void {
-    for (const [key, failure] of this.#failures)
-      if (failure.group === group && failure.offset >= from && failure.offset < next)
-        this.#failures.delete(key)
+    for (const [key, failure] of this.#failures) {
+      const isRead = failure.group === group && failure.offset >= from && failure.offset < next
+      if (isRead || this.#isExpired(failure)) this.#failures.delete(key)
+    }
   }
 
   /** The recent failures in a topic, given the Paxos group of each of its partitions. */
   of(groups: readonly GroupId[]): FailedRead[] {
-    const sinceMs = this.#nowMs() - KEPT_MS
-    return [...this.#failures.values()].flatMap(({ group, offset, reason, atMs }) => {
-      const partition = atMs > sinceMs ? groups.indexOf(group) : -1
-      return partition < 0 ? [] : { partition, offset, reason }
+    return [...this.#failures.values()].flatMap((failure) => {
+      const { group, offset, reason } = failure
+      const partition = groups.indexOf(group)
+      return partition < 0 || this.#isExpired(failure) ? [] : { partition, offset, reason }
     })
+  }
+
+  #isExpired({ atMs }: Failure): boolean {
+    return this.#nowMs() - atMs >= KEPT_MS
   }
 }
 

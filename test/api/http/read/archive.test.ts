@@ -151,7 +151,7 @@ test('no reader skips a file that is out of reach or missing, and all go on once
   const { out } = await runHere(['webhook', 'show', 'orders', 'shop', '--url', url])
   assert.match(
     out.replaceAll(/\s+/g, ' '),
-    /Blocked.* Record 0@0 cannot be read from the archive.* is missing/i,
+    /Blocked.* Record 0@0 cannot be read.* archived file .* is missing/i,
   )
 
   writeFileSync(address, bytes)

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { PeerLost } from '../../../../src/replication/transport/transport.ts'
 import { brokerId, CONTROLLER_GROUP } from '../../../../src/base/ids.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
+import { flipText } from '../../../support/flip.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
 for (const fault of ['kill', 'stop', 'isolate'] as const) {
@@ -180,4 +181,18 @@ test('large entries lead to checkpoints, from which a replica catches up and coo
   await cluster.finish(shard().replica.transfer(brokerId(third)))
   await cluster.until(() => assert.equal(coordinator(), third))
   assert.equal(valuesOf(await fetch()), 'b')
+})
+
+test('a group whose next record is damaged on every disk is blocked, and names the record @long', async (t) => {
+  const { cluster, topic, gateway, describe } = await groupScene(t)
+  await cluster.finish(cluster.append(gateway, topic, 'brittle'))
+  // After this pause, a start reads no entry of the log, and so does not find the damage by itself.
+  await cluster.pass(1_000)
+  for (const id of cluster.ids) await cluster.kill(id)
+  for (const id of cluster.ids) await flipText(cluster.disk(id).journal, 'brittle')
+  for (const id of cluster.ids) await cluster.open(id)
+  await cluster.allReady()
+  const { state, message } = (await describe()).verdict
+  assert.match(message, /Record 0@0 cannot be read\. .* its disk is damaged/)
+  assert.equal(state, 'blocked')
 })

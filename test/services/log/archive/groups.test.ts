@@ -60,7 +60,7 @@ for (const [kind, spec] of Object.entries(KINDS)) {
     await cluster.pass(4_000)
     const { state, message } = await verdict()
     assert.equal(state, 'blocked')
-    assert.match(message, /Record 0@0 cannot be read from the archive\. The archive has not returned/)
+    assert.match(message, /Record 0@0 cannot be read\. The archive has not returned/)
     assert.equal((await verdict('ahead')).state, 'up-to-date')
 
     bucket.delayMs = 0
@@ -75,9 +75,19 @@ test('a consumer that reads by itself, as Kafka’s do, blocks the group at that
   const { cluster, bucket, topic, verdict } = await groupScene(t, 1, { mode: 'ordered' })
   bucket.state = 'down'
   await cluster.refused(cluster.ports(2).log.read(readAll(topic)), 'archive-unavailable')
-  assert.match((await verdict()).message, /cannot be read from the archive\. The bucket is down/)
+  assert.match((await verdict()).message, /cannot be read\. The bucket is down/)
   await cluster.pass(31_000)
   assert.equal((await verdict()).state, 'no-workers')
+})
+
+test('a group is not blocked by a failed read while a worker runs that record @long', async (t) => {
+  const { cluster, bucket, topic, fetch, verdict } = await groupScene(t, 1, { config: { leaseMs: 60_000 } })
+  bucket.state = 'down'
+  await cluster.refused(cluster.ports(2).log.read(readAll(topic)), 'archive-unavailable')
+  bucket.state = 'up'
+  await cluster.finish(fetch(1))
+  await cluster.pass(6_000)
+  assert.equal((await verdict()).state, 'working')
 })
 
 test('partitions whose store hangs do not keep a queue in order per key from the records on disk @long', async (t) => {

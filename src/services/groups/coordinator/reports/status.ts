@@ -2,13 +2,8 @@
 import { mapConcurrently } from '../../../../base/collections.ts'
 import { ignoreExpected } from '../../../../base/errors.ts'
 import { yieldTurn } from '../../../../base/time/clock.ts'
-import type {
-  GroupPartitionStatus,
-  GroupStatus,
-  GroupSummary,
-  RecordId,
-  UnfinishedRecord,
-} from '../../port/status.ts'
+import type { FailedRead } from '../../../log/archive/failed-reads.ts'
+import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
 import { HELD_BACK_MS, type Topic } from '../../../../base/topic.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
 import { visitRecords } from '../../machine/record-views.ts'
@@ -20,6 +15,7 @@ import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
+import { awaitedFailure, damageAt } from './unreadable.ts'
 import { verdictOf } from './verdict.ts'
 import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 
@@ -88,18 +84,12 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
   await lookAhead(coordinator, group, GLANCE_BYTES)
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(coordinator, group, topic)
-  const partitions: GroupPartitionStatus[] = []
-  await mapConcurrently(views, CONCURRENT_CALLS_MAX, async ({ oldestOffset, ...view }) => {
-    const own = group.partitions[view.partition]
-    const isReadable = own !== undefined && oldestOffset !== undefined && view.highWatermark !== undefined
-    const oldestAtMs = isReadable ? await appendedAtMs(leadership, topic, own, oldestOffset) : undefined
-    partitions[view.partition] = { ...view, oldestAtMs }
-  })
+  const { partitions, failedReads } = await readOldest(leadership, group, topic, views)
   const oldestAtMs = Math.min(...partitions.map((partition) => partition.oldestAtMs ?? Infinity))
   const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
   const { work, overdueMs } = surveyWork(leadership, group)
   const unreadMs = await unreadAgeMs(coordinator, group, topic, views, partitions)
-  const failedReads = topic.config.archive ? await leadership.host.failedReadsOf(topic) : []
+  if (topic.config.archive) failedReads.push(...(await leadership.host.failedReadsOf(topic)))
   const idleFetches = fetches.waitingIn(group)
   const kafka = kafkaUseOf(leadership, group)
   const measured = {
@@ -144,20 +134,34 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
     idleFetches,
     heldBack,
-    unreadable: failedReads.find((record) => isAwaited(group, views, record)),
+    unreadable: awaitedFailure(leadership, group, views, failedReads),
     ...transactionFacts(leadership, group),
     lately: lagSamples.lately(group),
   })
   return withHeldBack({ ...measured, verdict }, partitions, heldBack, leadership.host.wallMs())
 }
 
-/** Whether the record is the next of its partition, or one that the group has begun and not finished. */
-function isAwaited(
+/** Adds the time of each partition's oldest unfinished record to its view, and lists those of these records that are damaged. */
+async function readOldest(
+  leadership: ShardLeadership,
   group: ConsumerGroup,
+  topic: Topic,
   views: readonly GroupPartitionView[],
-  { partition, offset }: RecordId,
 ) {
-  return offset === views[partition]?.nextOffset || group.partitions[partition]?.records?.byOffset.has(offset)
+  const partitions: GroupPartitionStatus[] = []
+  const failedReads: FailedRead[] = []
+  await mapConcurrently(views, CONCURRENT_CALLS_MAX, async ({ oldestOffset: offset, ...view }) => {
+    const { partition } = view
+    const own = group.partitions[partition]
+    let oldestAtMs: number | undefined
+    if (own !== undefined && offset !== undefined && view.highWatermark !== undefined)
+      oldestAtMs = await appendedAtMs(leadership, topic, own, offset).catch((error: unknown) => {
+        failedReads.push(...damageAt({ partition, offset }, error))
+        return ignoreExpected(error)
+      })
+    partitions[partition] = { ...view, oldestAtMs }
+  })
+  return { partitions, failedReads }
 }
 
 function transactionFacts({ machine, host }: ShardLeadership, group: ConsumerGroup) {
@@ -265,7 +269,7 @@ async function unreadAgeMs(
       const atMs =
         offset === oldestOffset
           ? statuses[partition]!.oldestAtMs
-          : own && (await appendedAtMs(leadership, topic, own, offset, unreadRecords))
+          : own && (await appendedAtMs(leadership, topic, own, offset, unreadRecords).catch(ignoreExpected))
       ageMs = Math.max(ageMs ?? 0, leadership.host.wallMs() - (atMs ?? -Infinity))
     },
   )
@@ -299,7 +303,7 @@ async function appendedAtMs(
 ) {
   const known = cache.get(partition)
   if (known?.offset === offset) return known.atMs
-  const atMs = await host.log.appendedAtMs(topic, partition.index, offset).catch(ignoreExpected)
+  const atMs = await host.log.appendedAtMs(topic, partition.index, offset)
   if (atMs !== undefined) cache.set(partition, { offset, atMs })
   return atMs
 }

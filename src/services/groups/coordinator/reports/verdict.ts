@@ -44,7 +44,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict' | 'kafka'> {
   readonly undecidedPartitions?: number
   /** The partitions whose last records an open transaction hides, oldest first. `lag` does not count those records. */
   readonly heldBack?: readonly (HeldBack & { readonly partition: number })[]
-  /** A record that the group is waiting for, and why it cannot be read from the archive. */
+  /** A record that the group is waiting for, and why it cannot be read. */
   readonly unreadable?: (RecordId & { readonly reason: string }) | undefined
   /** An open transaction that acknowledges records of the group. */
   readonly transaction?: TransactionRef | undefined
@@ -113,7 +113,7 @@ const RULES: readonly Rule[] = [
     'blocked',
     ({ unreadable }) => unreadable !== undefined,
     ({ unreadable: record, ...facts }) =>
-      `${behind(facts)} Record ${record!.partition}@${record!.offset} cannot be read from the archive. ${record!.reason}`,
+      `${behind(facts)} Record ${record!.partition}@${record!.offset} cannot be read. ${record!.reason}`,
   ],
   [
     'blocked',
