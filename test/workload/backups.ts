@@ -51,6 +51,18 @@ export class Backups {
   }
 
   async restore(): Promise<void> {
+    for (; ; await sleep(500)) {
+      try {
+        return await this.#restoreOnce()
+      } catch (error) {
+        // The plan refuses the replication factor while an operator replaces a broker.
+        const lacksBrokers = error instanceof CommandError && error.message.startsWith('The cluster has only')
+        if (!lacksBrokers && !isProblemWith(error, ...CREATION_OBSTACLES)) throw error
+      }
+    }
+  }
+
+  async #restoreOnce(): Promise<void> {
     const job = this.#job
     const backup = await chooseBackup(job.store, await readCatalog(job.store), { backup: this.#id })
     const { replicationFactor } = this.#run.target
@@ -60,9 +72,6 @@ export class Backups {
     const restoring = { ...job, reporter: { ...job.reporter, leaveOut }, keepsOwners: true }
     const plan = await planRestore(job, backup, { retention: 'keep', replicationFactor })
     const [failed] = (await restoreTopics(restoring, plan)).failed
-    if (failed === undefined) return
-    if (!CREATION_OBSTACLES.some((code) => isProblemWith(failed.error, code))) throw failed.error
-    await sleep(500)
-    await this.restore()
+    if (failed !== undefined) throw failed.error
   }
 }

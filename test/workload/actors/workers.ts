@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import type { GroupBatch } from 'synod-client'
+import { SynodProblem, type GroupBatch } from 'synod-client'
 import type { Entry } from '../model.ts'
-import { Failure, sleep, type Client, type Stage } from '../stage.ts'
+import { Failure, isExplainedDamage, sleep, type Client, type Stage } from '../stage.ts'
 
 const GROUP_CONFIG = { leaseMs: 5_000, maxAttempts: null, retryMs: 50, maxRetryMs: 500 }
 const KINDS = [
@@ -14,6 +14,7 @@ const KINDS = [
 ] as const
 /** Long enough for compaction or retention to take a record that the worker holds. */
 const HOLD_MS_MAX = 2_500
+const RESTART_MS = 200
 const WEBHOOK = 'hook'
 
 export function jobOf(group: string, input: Entry): string {
@@ -72,7 +73,15 @@ async function work(stage: Stage, group: (typeof KINDS)[number]['feature'], outp
     signal,
     onError,
   }
-  await client.workBatch(stage.inputs, options, handle)
+  do {
+    try {
+      return await client.workBatch(stage.inputs, options, handle)
+    } catch (error) {
+      // A worker stops at a damaged file of the archive, and its supervisor starts it again.
+      if (!(error instanceof SynodProblem && isExplainedDamage(stage.run.target, error.problem))) throw error
+    }
+    await sleep(RESTART_MS)
+  } while (!signal.aborted)
 }
 
 class JobFailed extends Error {}
