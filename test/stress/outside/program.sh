@@ -22,6 +22,10 @@ case $name in
   syslog-ng) debian='syslog-ng-core syslog-ng-mod-http syslog-ng-mod-rdkafka' ;;
   initdb) debian=postgresql ;;
   ip) debian=iproute2 ;;
+  nft) debian=nftables ;;
+  mkfs.ext4) debian=e2fsprogs ;;
+  mkfs.xfs | xfs_io) debian=xfsprogs ;;
+  cc) debian='gcc libc6-dev' ;;
   systemd-analyze) debian=systemd ;;
   systemd-nspawn) debian=systemd-container ;;
 esac
