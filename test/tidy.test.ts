@@ -342,6 +342,9 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
     "socket.emit('pause')",
     "socket.listeners('data')",
   ].map((source, index) => [`src/base/planted-private-${index}.ts`, 'public-interfaces', source] as const),
+  ...["import { renameSync } from 'node:fs'", "import fs from 'node:fs/promises'", "open(path, 'wx')"].map(
+    (source, index) => [`src/base/planted-write-${index}.ts`, 'durable-files', source] as const,
+  ),
   ['src/base/planted-any.ts', 'no-explicit-any', 'export const b: any = 1\n'],
 ]
 

@@ -1,6 +1,7 @@
 // An oxlint rule for the tables in layers.mjs. The built-in `no-restricted-imports` matches the text of an import and not
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
+import { durableFiles } from './durable-files.mjs'
 import { BANNED_NAMES, BANNED_PACKAGES, CLIENT, ONLY, ORDER } from './layers.mjs'
 import { publicInterfaces } from './public-interfaces.mjs'
 import { suggestedCommands } from './suggested-commands.mjs'
@@ -68,6 +69,7 @@ function create(context) {
 export default {
   meta: { name: 'synod' },
   rules: {
+    'durable-files': durableFiles,
     layers: { create },
     'public-interfaces': publicInterfaces,
     'suggested-commands': suggestedCommands,

@@ -79,13 +79,13 @@ for (const [what, parts] of [
       if (!isNamed) await rm(join(folder, 'store.json'))
       const replaced = isNamed ? storeId : 'unknown'
 
-      // A symlink loop at the destination makes the start fail exactly at this step.
+      // A symlink loop at the destination, or a folder in place of a temporary file, makes the start fail exactly at this step.
       const place = join(folder, `damaged-${replaced}`)
       await mkdir(place)
       const blocker = part === 'replaces.json' ? join(folder, `${part}.new`) : join(place, part)
-      await symlink(blocker, blocker)
-      await assert.rejects(open(), { code: 'ELOOP' })
-      await rm(blocker)
+      await (part === 'replaces.json' ? mkdir(blocker) : symlink(blocker, blocker))
+      await assert.rejects(open(), { code: /ELOOP|EISDIR/ })
+      await rm(blocker, { recursive: true })
 
       const next = await open()
       assert.notEqual(next.identity.storeId, storeId)

@@ -1,9 +1,9 @@
 import { constants } from 'node:fs'
-import { mkdir, open, readdir, rename, rmdir, stat, unlink, writeFile } from 'node:fs/promises'
+import { open, readdir, rmdir, stat, unlink } from 'node:fs/promises'
 import { dirname, join, posix, resolve } from 'node:path'
 import { inParts } from '../collections.ts'
 import { codeOf, messageOf } from '../errors.ts'
-import { PRIVATE_FILE_MODE, syncFolder } from '../files.ts'
+import { removeDurably, unlessMissing, writeFileDurably } from '../files.ts'
 import { FILE_BYTES_MAX, StoreError, type ByteRange, type ObjectStore, type StoredFile } from './store.ts'
 import { withTimeLimit, type TimeLimit } from './time-limit.ts'
 
@@ -43,20 +43,13 @@ export class FolderStore implements ObjectStore {
   put(name: string, bytes: Uint8Array, timeoutMs?: number): Promise<void> {
     return this.#run(name, timeoutMs, async (limit) => {
       const path = join(this.#root, name)
-      let top = this.#root
       for (let attempt = 1; ; attempt++) {
         try {
-          const created = await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-          if (created !== undefined && created.length <= top.length) top = dirname(created)
-          await replaceInTime(path, bytes, limit)
-          break
+          return await writeFileDurably(path, bytes, { createsFolder: true, limit })
         } catch (error) {
           if (codeOf(error) !== 'ENOENT' || attempt === FOLDER_ATTEMPTS) throw error
         }
       }
-      // After a power failure, a file exists only if each folder on its path was synced. Another `put` may have just created one.
-      for (let each = path; each.length > top.length; each = dirname(each))
-        await syncFolder(dirname(each)).catch(unlessMissing)
     })
   }
 
@@ -110,9 +103,8 @@ export class FolderStore implements ObjectStore {
       const path = join(this.#root, name)
       await unlink(`${path}.new`).catch(unlessMissing)
       limit.check()
-      await unlink(path).catch(unlessMissing)
       // An erased record must not return after a power failure.
-      await syncFolder(dirname(path)).catch(unlessMissing)
+      await removeDurably(path)
       try {
         for (let each = dirname(path); each.length > this.#root.length; each = dirname(each))
           await rmdir(each).catch(unlessMissing)
@@ -169,22 +161,4 @@ export class FolderStore implements ObjectStore {
       operation.start()
     }
   }
-}
-
-/** Writes and syncs `PATH.new`, and renames it unless the time has passed. */
-async function replaceInTime(path: string, bytes: Uint8Array, limit: TimeLimit): Promise<void> {
-  const temporary = `${path}.new`
-  try {
-    limit.check()
-    await writeFile(temporary, bytes, { flush: true, mode: PRIVATE_FILE_MODE, signal: limit.signal })
-    limit.check()
-    await rename(temporary, path)
-  } catch (error) {
-    await unlink(temporary).catch(() => undefined)
-    throw error
-  }
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'ENOENT') throw error
 }

@@ -88,6 +88,7 @@ export function addDev(program: Command, output: Output): void {
 async function dev(options: DevOptions, output: Output, setUp: SetUp): Promise<void> {
   const folder = resolve(options.data)
   const lock = await lockFolder(folder)
+  let forgotten = Promise.resolve()
   try {
     const { cluster, notes } = await prepareCluster(folder, options)
     notes.forEach((text) => output.note(text))
@@ -97,8 +98,10 @@ async function dev(options: DevOptions, output: Output, setUp: SetUp): Promise<v
       restartDelayMs,
       killAfterMs: KILL_AFTER_MS,
       onEvent: (event) => {
-        if (event.kind === 'removed') forgetBroker(folder, event.id)
-        reporter.event(event, supervisor.running)
+        const report = (): void => reporter.event(event, supervisor.running)
+        if (event.kind === 'removed')
+          forgotten = forgotten.then(() => forgetBroker(folder, event.id)).then(report)
+        else report()
       },
     })
     const stopRequested = stopRequest(() => supervisor.kill())
@@ -131,6 +134,7 @@ async function dev(options: DevOptions, output: Output, setUp: SetUp): Promise<v
       reporter.stopping()
     } finally {
       await supervisor.stop()
+      await forgotten
     }
     reporter.stopped()
   } finally {

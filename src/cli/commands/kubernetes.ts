@@ -1,5 +1,5 @@
-import { writeFileSync } from 'node:fs'
 import type { Command } from 'commander'
+import { writeFileDurably } from '../../base/files.ts'
 import { withRetries } from '../client/retry.ts'
 import { callKubernetes } from '../kubernetes/api.ts'
 import { Rollout } from '../kubernetes/rollout.ts'
@@ -35,6 +35,6 @@ export function addKubernetes(program: Command, output: Output): void {
       ]
       if (zone === undefined)
         output.note(`Node ${node} has no label ${ZONE_LABEL}, so it counts as a zone of its own.`)
-      writeFileSync(file, `${zone ?? node}\n`)
+      await writeFileDurably(file, `${zone ?? node}\n`, { mode: 0o644 })
     })
 }

@@ -1,4 +1,3 @@
-import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { isLoopback } from '../../base/loopback.ts'
@@ -40,7 +39,6 @@ export function brokerSpecs(
   const { execArgv, env } = brokerProcess(given, Math.max(wantedBytes, MEMORY_BYTES_MIN))
   return cluster.brokers.map(({ id, publicPort, internalPort, kafkaPort = 0 }) => {
     const dataFolder = join(folder, `broker-${id}`)
-    mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
     const settings = {
       '--broker-id': String(id),
       '--data-folder': dataFolder,

@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { accessSync, chmodSync, constants, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
+import { accessSync, chmodSync, constants, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { replaceFileSync } from '../../base/files.ts'
+import { createFolderDurably, writeFileDurably } from '../../base/files.ts'
 import { codeOf, messageOf } from '../../base/errors.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
@@ -60,10 +60,11 @@ export function readClusterFile(folder: string): DevClusterFile | undefined {
   return content
 }
 
-/** Writes the file atomically, readable only by its owner. */
-export function writeClusterFile(folder: string, content: DevClusterFile): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  replaceFileSync(clusterFilePath(folder), `${JSON.stringify(content, undefined, 2)}\n`, 0o600)
+/** Writes the file durably, readable only by its owner. */
+export function writeClusterFile(folder: string, content: DevClusterFile): Promise<void> {
+  return writeFileDurably(clusterFilePath(folder), `${JSON.stringify(content, undefined, 2)}\n`, {
+    createsFolder: true,
+  })
 }
 
 function parse(text: string): DevClusterFile | undefined {
@@ -100,7 +101,7 @@ const SOCKET_PATH_BYTES_MAX = 100
  * process exits. A pid file would be unreliable because pids are reused.
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
-  const path = socketPath(makeFolder(folder))
+  const path = socketPath(await makeFolder(folder))
   if (await answers(path)) {
     throw new CommandError(EXIT.dataFolder, `Another synod dev is using ${folder}.`, {
       hint: 'Use that cluster, stop it, or choose another folder with --data.',
@@ -120,9 +121,9 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
 }
 
 /** Returns the path with symbolic links resolved. */
-function makeFolder(folder: string): string {
+async function makeFolder(folder: string): Promise<string> {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    await createFolderDurably(folder)
     accessSync(folder, constants.W_OK | constants.X_OK)
     return realpathSync(folder)
   } catch (error) {

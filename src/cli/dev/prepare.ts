@@ -72,7 +72,7 @@ export async function prepareCluster(folder: string, request: ClusterRequest): P
     ...(archiveTarget === undefined ? {} : { archiveTarget }),
     brokers,
   }
-  if (JSON.stringify(cluster) !== JSON.stringify(before)) writeClusterFile(folder, cluster)
+  if (JSON.stringify(cluster) !== JSON.stringify(before)) await writeClusterFile(folder, cluster)
   return { cluster, notes }
 }
 
@@ -172,10 +172,10 @@ async function chooseKafkaPorts(
 }
 
 /** Excludes a removed broker from the next start. Its folder is kept for inspection. */
-export function forgetBroker(folder: string, id: string): void {
+export async function forgetBroker(folder: string, id: string): Promise<void> {
   const cluster = readClusterFile(folder)
   if (cluster === undefined) return
-  writeClusterFile(folder, {
+  await writeClusterFile(folder, {
     ...cluster,
     brokers: cluster.brokers.filter((broker) => String(broker.id) !== id),
   })

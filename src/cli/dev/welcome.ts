@@ -1,8 +1,9 @@
 // Works out which credentials a user of the dev cluster needs, and builds the welcome message.
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sh } from '../../base/codec/shell-word.ts'
 import { plural } from '../../base/display/words.ts'
+import { writeFileDurably } from '../../base/files.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { isWellFormedKey } from '../../services/access/keys.ts'
 import { ClusterClient, dataOf } from '../client/cluster-client.ts'
@@ -57,9 +58,7 @@ export async function prepareAccess({
   }
   const api = apiWith(secretCredentials(clusterSecret).key)
   const { secret: key } = await dataOf(api.POST('/v1/api-keys', { body: { name: 'dev', grants: ['admin'] } }))
-  // Remove any old file first, because overwriting it would keep its permissions.
-  rmSync(path, { force: true })
-  writeFileSync(path, `${key}\n`, { mode: 0o600 })
+  await writeFileDurably(path, `${key}\n`)
   return { access: 'admin-key', key }
 }
 

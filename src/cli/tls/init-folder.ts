@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { replaceFileSync } from '../../base/files.ts'
+import { createFolderDurably, renameDurably, writeFileDurably } from '../../base/files.ts'
 import { messageOf } from '../../base/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { Authority, type KeyPair } from './authority.ts'
@@ -22,6 +22,8 @@ export interface TlsFolder {
 }
 
 const CA = 'ca'
+/** The suffix of a certificate whose key may not be saved yet. */
+const PENDING = '.pending'
 /** Every certificate also has these names, for commands on the broker's own machine and for forwarded ports. */
 const LOCAL_NAMES = ['localhost', '127.0.0.1']
 const DNS_NAME = /^(?:\*\.)?(?:[a-z0-9_][a-z0-9_-]{0,62}\.)*(?!\d+$)[a-z0-9_][a-z0-9_-]{0,62}$/
@@ -30,16 +32,19 @@ const DNS_NAME = /^(?:\*\.)?(?:[a-z0-9_][a-z0-9_-]{0,62}\.)*(?!\d+$)[a-z0-9_][a-
 export async function initFolder(folder: string, hosts: readonly string[]): Promise<TlsFolder> {
   const brokers = hosts.map((host) => host.toLowerCase().split(',').map(checkedName))
   const { certFile: caFile, keyFile: caKeyFile } = filesOf(CA)
-  const isNewCa = ![caFile, caKeyFile].some((file) => existsSync(join(folder, file)))
+  const has = (file: string): boolean => existsSync(join(folder, file))
+  if (has(caKeyFile) && !has(caFile) && has(caFile + PENDING))
+    await renameDurably(join(folder, caFile + PENDING), join(folder, caFile))
+  const isNewCa = !has(caFile) && !has(caKeyFile)
   const authority = isNewCa ? await Authority.create() : openAuthority(folder)
-  if (isNewCa) writePair(folder, CA, authority.pair)
+  if (isNewCa) await writePair(folder, CA, authority.pair)
   const issued: TlsFolder['hosts'][number][] = []
   for (const names of brokers) {
     const [commonName = ''] = names
     const all = [...new Set([...names, ...LOCAL_NAMES])]
     const ip = all.filter((name) => isIP(name) !== 0)
     const pair = await authority.issue({ commonName, ip, dns: all.filter((name) => !ip.includes(name)) })
-    writePair(folder, commonName, pair)
+    await writePair(folder, commonName, pair)
     const expiresAt = new Date(new X509Certificate(pair.cert).validTo).toISOString()
     issued.push({ names, ...filesOf(commonName), expiresAt })
   }
@@ -73,12 +78,14 @@ function openAuthority(folder: string): Authority {
   }
 }
 
-function writePair(folder: string, name: string, { cert, key }: KeyPair): void {
+/** The certificate is saved before the key and gets its name last, so that a crash never leaves a key without its certificate. */
+async function writePair(folder: string, name: string, { cert, key }: KeyPair): Promise<void> {
   const { certFile, keyFile } = filesOf(name)
   try {
-    mkdirSync(folder, { recursive: true })
-    replaceFileSync(join(folder, keyFile), key, 0o600)
-    replaceFileSync(join(folder, certFile), cert, 0o644)
+    await createFolderDurably(folder, 0o777)
+    await writeFileDurably(join(folder, certFile + PENDING), cert, { mode: 0o644 })
+    await writeFileDurably(join(folder, keyFile), key)
+    await renameDurably(join(folder, certFile + PENDING), join(folder, certFile))
   } catch (error) {
     throw new CommandError(EXIT.dataFolder, `Cannot write to ${folder}: ${messageOf(error)}.`)
   }

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { open, rm, type FileHandle } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import type { Schemas } from 'synod-client/api'
 import type { RecordLine } from 'synod-client'
-import { replacePrivateFile, PRIVATE_FILE_MODE } from '../../base/files.ts'
+import { openFileDurably, removeDurably, writeFileDurably } from '../../base/files.ts'
 import { plural } from '../../base/display/words.ts'
 import { checkSameHistory, getTopic, historyOf, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
@@ -234,7 +234,7 @@ class ExportFile {
       })
     try {
       await writeProgress(path, progress)
-      return new ExportFile(path, progress, await open(path, 'wx', PRIVATE_FILE_MODE))
+      return new ExportFile(path, progress, await openFileDurably(path, 'wx'))
     } catch (error) {
       throw unwritable(path, error)
     }
@@ -242,11 +242,9 @@ class ExportFile {
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
     // The export may have been interrupted before it created the file.
-    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE_FILE_MODE).catch(
-      (error: unknown) => {
-        throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
-      },
-    )
+    const handle = await openFileDurably(path, progress.bytes === 0 ? 'w' : 'r+').catch((error: unknown) => {
+      throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
+    })
     const { size } = await handle.stat()
     if (size < progress.bytes) {
       await handle.close()
@@ -284,7 +282,7 @@ class ExportFile {
 
   async finish(): Promise<void> {
     await this.#handle.datasync()
-    await rm(progressFile(this.#path), { force: true })
+    await removeDurably(progressFile(this.#path))
   }
 
   close(): Promise<void> {
@@ -293,7 +291,7 @@ class ExportFile {
 }
 
 function writeProgress(path: string, progress: ExportProgress): Promise<void> {
-  return replacePrivateFile(progressFile(path), JSON.stringify(progress))
+  return writeFileDurably(progressFile(path), JSON.stringify(progress))
 }
 
 function unwritable(path: string, cause: unknown, hint?: string): CommandError {

@@ -1,6 +1,6 @@
-import { chmod, mkdir, readdir, readFile, stat, statfs } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { replacePrivateFile, syncFolder } from '../../base/files.ts'
+import { chmod, readdir, readFile, stat, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createFolderDurably } from '../../base/files.ts'
 import { codeOf, messageOf } from '../../base/errors.ts'
 import { DataFolderError } from './storage-errors.ts'
 
@@ -11,7 +11,7 @@ const STICKY = 0o1000
 /** Creates the folder if it does not exist, and closes it to other users. Throws DataFolderError on failure. */
 export async function makeFolder(path: string): Promise<void> {
   try {
-    await mkdir(path, { recursive: true })
+    await createFolderDurably(path)
     await makePrivate(path)
   } catch (error) {
     throw new DataFolderError(`The data folder ${path} cannot be created (${messageOf(error)}).`, {
@@ -65,12 +65,6 @@ export function unreadable(path: string, cause: unknown): DataFolderError {
     `${path} cannot be read (${messageOf(cause)}); nothing was changed, so start the broker again when its disk can be read.`,
     { cause },
   )
-}
-
-/** Replaces a file atomically and durably. */
-export async function replaceFile(path: string, text: string): Promise<void> {
-  await replacePrivateFile(path, text)
-  await syncFolder(dirname(path))
 }
 
 export interface DiskSpace {

@@ -1,9 +1,8 @@
-import { mkdir, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { syncFolder } from '../../base/files.ts'
+import { removeDurably, writeFileDurably } from '../../base/files.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
-import { exists, readText, replaceFile } from './folder.ts'
+import { exists, readText } from './folder.ts'
 
 /**
  * Small files next to the journal (docs/explanation/protocol-disks.md#lost-writes):
@@ -42,15 +41,14 @@ export class NotesOnDisk implements Notes {
   }
 
   async write(name: NoteName, content: unknown): Promise<void> {
-    await mkdir(this.#folder, { recursive: true })
-    await replaceFile(this.#path(name), encodeNote(content))
+    await writeFileDurably(this.#path(name), encodeNote(content), {
+      createsFolder: !(await exists(this.#folder)),
+    })
   }
 
   async remove(name: NoteName): Promise<void> {
     const path = this.#path(name)
-    if (!(await exists(path))) return
-    await rm(path)
-    await syncFolder(dirname(path))
+    if (await exists(path)) await removeDurably(path)
   }
 
   #path(name: NoteName): string {

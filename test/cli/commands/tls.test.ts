@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { initFolder } from '../../../src/cli/tls/init-folder.ts'
@@ -48,6 +48,8 @@ test('a second run keeps the CA, and never replaces one whose key is missing @lo
   const read = (file: string) => new X509Certificate(readFileSync(join(folder, file)))
   await initFolder(folder, ['one'])
   const ca = read('ca.pem')
+  // A power cut between the CA's key and its certificate leaves this.
+  renameSync(join(folder, 'ca.pem'), join(folder, 'ca.pem.pending'))
   await initFolder(folder, ['::ffff:10.0.0.2,::1,2001:db8:0:1:2:3:4:5'])
   const added = read('__ffff_10.0.0.2.pem')
   assert.ok(added.checkIssued(ca) && added.verify(ca.publicKey))

@@ -27,19 +27,19 @@ function mode(path: string): number {
 }
 
 describe('the cluster file', () => {
-  test('is read as it was written, and only its owner can read it', (t) => {
+  test('is read as it was written, and only its owner can read it', async (t) => {
     const folder = join(tempDir(t), 'new', 'folder')
     const content = example()
     assert.equal(readClusterFile(folder), undefined)
-    writeClusterFile(folder, content)
+    await writeClusterFile(folder, content)
     assert.deepEqual(readClusterFile(folder), content)
     assert.equal(mode(clusterFilePath(folder)), 0o600)
     assert.deepEqual(readdirSync(folder), ['cluster.json'])
   })
 
-  test('gets its mode back when a copy has lost it', (t) => {
+  test('gets its mode back when a copy has lost it', async (t) => {
     const folder = tempDir(t)
-    writeClusterFile(folder, example())
+    await writeClusterFile(folder, example())
     chmodSync(clusterFilePath(folder), 0o644)
     readClusterFile(folder)
     assert.equal(mode(clusterFilePath(folder)), 0o600)

@@ -72,7 +72,7 @@ describe('prepareCluster', () => {
     assert.deepEqual(pluck(grown.cluster.brokers, 'id'), [1, 2, 3, 4, 5])
     assert.equal(new Set(grown.cluster.brokers.flatMap((broker) => Object.values(broker))).size, 20)
     for (const id of [4, 5]) mkdirSync(join(folder, `broker-${id}`))
-    forgetBroker(folder, '5')
+    await forgetBroker(folder, '5')
     const again = await unlessTaken(() => prepareCluster(folder, { brokers: 5, host: HOST }))
     assert.deepEqual(pluck(again.cluster.brokers, 'id'), [1, 2, 3, 4, 6])
   })

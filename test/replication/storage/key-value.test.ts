@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -36,13 +37,27 @@ async function pairsOf(found: ReturnType<KeyValue['scan']>): Promise<string[]> {
   )
 }
 
+const OPTIONS = {
+  writeBufferBytes: 65_536,
+  cacheBytes: 65_536,
+  mayCreate: true,
+  damaged: (reason: string) => new Error(reason),
+}
+
+test('a database whose first manifest was lost in a power cut is created again, unless it has data', async (t) => {
+  const [empty, used] = [tempDir(t), tempDir(t)]
+  for (const folder of [empty, used]) {
+    writeFileSync(join(folder, 'CURRENT'), 'MANIFEST-000001\n')
+    writeFileSync(join(folder, 'MANIFEST-000001'), '')
+  }
+  await (await LevelKeyValue.open(empty, OPTIONS)).close()
+  writeFileSync(join(used, '000003.log'), 'data')
+  await assert.rejects(LevelKeyValue.open(used, OPTIONS))
+  assert.equal(readFileSync(join(used, '000003.log'), 'utf8'), 'data')
+})
+
 test('LevelDB and the in-memory database return the same results', async (t) => {
-  const level = await LevelKeyValue.open(join(tempDir(t), 'db'), {
-    writeBufferBytes: 65_536,
-    cacheBytes: 65_536,
-    mayCreate: true,
-    damaged: (reason) => new Error(reason),
-  })
+  const level = await LevelKeyValue.open(join(tempDir(t), 'db'), OPTIONS)
   t.after(() => level.close())
   const memory = new MemoryKeyValue()
   await fc.assert(

@@ -1,5 +1,5 @@
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeDurably } from '../../../base/files.ts'
 import { exists, makeDatabasePrivate } from '../folder.ts'
 import type { DerivedDatabase, KeyValue } from '../key-value.ts'
 import { openLevelIndex } from './level-index.ts'
@@ -26,7 +26,7 @@ export class LevelDerivedDatabase implements DerivedDatabase {
       const folder = this.#folder
       const { database } = await openLevelIndex(folder, { mustExist: await exists(folder), warn: this.#warn })
       this.#database = database
-      await rm(`${folder}-damaged`, { recursive: true, force: true })
+      await removeDurably(`${folder}-damaged`, { recursive: true })
       await makeDatabasePrivate(folder)
       return database
     })
@@ -36,8 +36,8 @@ export class LevelDerivedDatabase implements DerivedDatabase {
     return this.#inTurn(async () => {
       await this.#closeDatabase()
       // Delete CURRENT first. If a crash interrupts the deletion, the next startup then discards the rest of the folder.
-      await rm(join(this.#folder, 'CURRENT'), { force: true })
-      await rm(this.#folder, { recursive: true, force: true })
+      await removeDurably(join(this.#folder, 'CURRENT'))
+      await removeDurably(this.#folder, { recursive: true })
     })
   }
 

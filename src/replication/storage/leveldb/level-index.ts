@@ -1,6 +1,5 @@
-import { rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { syncFolder } from '../../../base/files.ts'
+import { join } from 'node:path'
+import { removeDurably, renameDurably } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
 import { damageOf, LevelKeyValue, type LevelOptions } from './level-key-value.ts'
 import { findDamagedTables } from './level-tables.ts'
@@ -34,8 +33,7 @@ export async function openLevelIndex(
   const unreadable = await hideDamagedTables(folder)
   const database = await openOrReplace(folder, unreadable, options.warn)
   // Delete the damaged tables. LevelDB opened without them, so they were unfinished leftovers of a crash.
-  for (const table of unreadable) await rm(join(folder, table + UNREADABLE), { force: true })
-  await syncFolder(folder)
+  for (const table of unreadable) await removeDurably(join(folder, table + UNREADABLE))
   return { database, setAside: () => database.reopen(() => setAside(folder)) }
 }
 
@@ -68,7 +66,7 @@ async function openOrReplace(
 async function hideDamagedTables(folder: string): Promise<readonly string[]> {
   if (!(await exists(folder))) return []
   const tables = await findDamagedTables(folder)
-  for (const table of tables) await rename(join(folder, table), join(folder, table + UNREADABLE))
+  for (const table of tables) await renameDurably(join(folder, table), join(folder, table + UNREADABLE))
   return tables
 }
 
@@ -76,7 +74,6 @@ async function hideDamagedTables(folder: string): Promise<readonly string[]> {
 async function setAside(folder: string): Promise<void> {
   if (!(await exists(folder))) return
   const aside = `${folder}-damaged`
-  await rm(aside, { recursive: true, force: true })
-  await rename(folder, aside)
-  await syncFolder(dirname(folder))
+  await removeDurably(aside, { recursive: true })
+  await renameDurably(folder, aside)
 }

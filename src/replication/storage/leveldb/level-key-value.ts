@@ -1,4 +1,7 @@
+import { readdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { Level } from 'level'
+import { removeDurably, syncFolder } from '../../../base/files.ts'
 import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../key-value.ts'
 
 /** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
@@ -165,6 +168,32 @@ async function openDatabase(folder: string, options: LevelOptions): Promise<Data
     writeBufferSize: options.writeBufferBytes,
     cacheSize: options.cacheBytes,
   })
-  await database.open()
+  try {
+    await database.open()
+  } catch (error) {
+    if (!options.mayCreate || damageOf(error) === undefined || !(await isHalfCreated(folder))) throw error
+    await removeDurably(join(folder, 'CURRENT'))
+    await database.open()
+  }
+  try {
+    // LevelDB syncs neither the rename of CURRENT nor the name of a folder that it creates.
+    await syncFolder(folder)
+    if (options.mayCreate) await syncFolder(dirname(folder))
+  } catch (error) {
+    await database.close()
+    throw error
+  }
   return database as Database
+}
+
+/**
+ * Whether a power cut interrupted the creation of the database, so that it has never held data. LevelDB names its first manifest in
+ * CURRENT without syncing it, and deletes that manifest when it has opened the database.
+ */
+async function isHalfCreated(folder: string): Promise<boolean> {
+  const names = await readdir(folder)
+  if (!names.includes('MANIFEST-000001')) return false
+  for (const name of names)
+    if (/\.(?:log|ldb)/.test(name) && (await stat(join(folder, name))).size > 0) return false
+  return true
 }

@@ -1,19 +1,10 @@
 import { randomBytes } from 'node:crypto'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { open, readdir } from 'node:fs/promises'
-import { syncFolder } from '../../../base/files.ts'
+import { writeFileDurably } from '../../../base/files.ts'
 import { codeOf } from '../../../base/errors.ts'
 import { storeId } from '../../../base/ids.ts'
-import {
-  exists,
-  isGone,
-  makeDatabasePrivate,
-  makeFolder,
-  readText,
-  replaceFile,
-  spaceOf,
-  unreadable,
-} from '../folder.ts'
+import { exists, isGone, makeDatabasePrivate, makeFolder, readText, spaceOf, unreadable } from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
 import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
@@ -181,8 +172,7 @@ class IdentityFileOnDisk implements IdentityFile {
   }
 
   async write(identity: StoreIdentity): Promise<void> {
-    await replaceFile(this.#path, `${formatIdentity(identity)}\n`)
-    await syncFolder(dirname(dirname(this.#path)))
+    await writeFileDurably(this.#path, `${formatIdentity(identity)}\n`)
   }
 }
 

@@ -1,6 +1,6 @@
-import { appendFile, mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncFolder } from '../../../base/files.ts'
+import { createFolderDurably, removeDurably, renameDurably, writeFileDurably } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
 import { FENCED_FILE } from '../notes.ts'
 import { DataFolderError } from '../storage-errors.ts'
@@ -16,15 +16,13 @@ const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
   const name = PREFIX + storeId
   const target = join(folder, name)
-  await mkdir(target, { recursive: true, mode: 0o700 })
+  await createFolderDurably(target)
   // After a crash at any step, the next startup must see that a store was here, and must not open it. So move the journal first and
   // store.json last: even an empty store.json makes a missing journal count as damage.
-  if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
-  await syncFolder(folder)
+  if (!(await exists(join(folder, 'store.json')))) await writeFileDurably(join(folder, 'store.json'), '')
   for (const part of ['journal', ...OTHER_FILES, 'store.json']) {
-    if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(target, part)))
-    await syncFolder(target)
-    await syncFolder(folder)
+    if (await exists(join(folder, part)))
+      await renameDurably(join(folder, part), await freePath(join(target, part)))
   }
   return name
 }
@@ -34,7 +32,7 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
  * only copy of some data.
  */
 export async function clearSetAside(folder: string): Promise<void> {
-  await rm(join(folder, 'index-damaged'), { recursive: true, force: true })
+  await removeDurably(join(folder, 'index-damaged'), { recursive: true })
   const store = (await readdir(folder)).find((name) => name.startsWith(PREFIX))
   if (store === undefined) return
   throw new DataFolderError(
