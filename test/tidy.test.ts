@@ -178,6 +178,7 @@ describe('the house', () => {
             'src/cli/commands/dev.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
+            'src/cli/commands/salvage.ts',
             'src/cli/commands/serve.ts',
             'src/cli/commands/unsafe-recover.ts',
           ].includes(path),

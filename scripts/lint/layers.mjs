@@ -116,7 +116,7 @@ export const ONLY = {
   // A backup checks, cuts and stores segments with the code of the brokers.
   'src/cli': [
     ...PORTS,
-    ...inside('src/broker', 'broker.ts config'),
+    ...inside('src/broker', 'broker.ts config recovery/salvage.ts'),
     ...inside('src/services/log', 'records/segments.ts blocks/block.ts blocks/codec-thread.ts'),
     CLIENT,
   ],

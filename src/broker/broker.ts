@@ -17,7 +17,7 @@ import {
 } from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
 import { Gateways } from './gateways.ts'
-import { findWorkingCluster, folderStamp, openBrokerStore } from './open-store.ts'
+import { checkSalvaged, findWorkingCluster, folderStamp, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/service/read/scheduler.ts'
@@ -101,7 +101,7 @@ export async function recoverUnsafely(
   try {
     for (const each of [config, ...siblings]) {
       if (!(await hasCluster(each))) continue
-      const broker = await Broker.open({ ...each, logLevel: 'error' }, {})
+      const broker = await Broker.open({ ...each, logLevel: 'error' }, {}, { isRecovering: true })
       brokers.push(broker)
       await broker.listen()
       broker.join()
@@ -150,7 +150,7 @@ class Broker implements RunningBroker {
   #markReady: () => void = () => {}
   #markDone: (error?: unknown) => void = () => {}
 
-  static async open(config: BrokerConfig, parent: Parent): Promise<Broker> {
+  static async open(config: BrokerConfig, parent: Parent, { isRecovering = false } = {}): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
     const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
@@ -159,11 +159,12 @@ class Broker implements RunningBroker {
     const stages = countStages(metrics)
     const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
     const warn = (sentence: string) => logger.warn({}, sentence)
+    const { askHello } = bootstrapCalls(config, secrets)
+    await checkSalvaged(config.dataFolder, seeds, isRecovering ? askHello : undefined)
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
       expectedClusterId: config.clusterId,
-      canBeRebuilt: (clusterId) =>
-        findWorkingCluster({ ...bootstrapCalls(config, secrets), seeds, clusterId, warn }),
+      canBeRebuilt: (clusterId) => findWorkingCluster({ askHello, seeds, clusterId, warn }),
       warn,
       brokerId: config.brokerId,
       onFailure: (error) => storeEvents.emit('failure', error),

@@ -32,6 +32,7 @@ import { HealthMonitor } from './monitors/health-monitor.ts'
 import { SeedMonitor, type SeedParts } from './monitors/seed-monitor.ts'
 import { CopiedFolder } from './recovery/copied-folder.ts'
 import { heldMetadata, isGivenUp, peerAddresses } from './recovery/peer-probe.ts'
+import { requireWitness, withSalvageAdvice } from './open-store.ts'
 import { ServiceSet } from './services.ts'
 
 export interface CompositionOptions extends NodeEnvironment {
@@ -180,7 +181,8 @@ export class Composition {
     } catch (error) {
       // If the store is damaged and there are peers, mark it as fenced. The next start then sets it aside and rebuilds it from them.
       const hasPeers = this.membership.seedAddresses.size > 0
-      if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
+      if (!(error instanceof DamagedStoreError)) throw error
+      if (!hasPeers) throw withSalvageAdvice(this.#options.config.dataFolder, error.message)
       await this.node.voteEligibility.fence(error.message)
       throw new DamagedStoreError(
         `${error.message} Start the broker again to rebuild its damaged store from the other brokers.`,
@@ -204,6 +206,7 @@ export class Composition {
     let held: Metadata | undefined
     const heldNow = () => (held ??= heldMetadata(start, this.node.metadata.supportedLevels))
     const topicOf = (group: GroupId) => heldNow().partition(group)?.topic
+    requireWitness(store, () => peerAddresses(heldNow(), config))
     await hosting.load(partitions, topicOf, () => this.#isStopped)
     if (this.#isStopped) return
     await voteEligibility.begin()
@@ -225,6 +228,7 @@ export class Composition {
     this.#control = control
     control.open()
     heartbeats.start()
+    node.voteSurvey.start(() => this.#isReady)
     consistencyChecks.start()
     monitors.seeds.start()
     this.membership.spread()
@@ -268,6 +272,7 @@ export class Composition {
     this.node.loop.stop()
     this.node.heartbeats.stop()
     this.node.voteEligibility.halt()
+    this.node.voteSurvey.stop()
     this.node.consistencyChecks.stop()
     this.node.stoppedReplicas.stop()
     this.audit.stop()

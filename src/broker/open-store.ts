@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
+import { sh } from '../base/codec/shell-word.ts'
 import { makeFolder, readText } from '../replication/storage/folder.ts'
 import { parseIdentity } from '../replication/storage/identity.ts'
 import type { JournaledStore } from '../replication/storage/journaled-store.ts'
 import { openLevelStore, type LevelStoreOptions } from '../replication/storage/leveldb/level-log-store.ts'
-import type { StoreIdentity } from '../replication/storage/log-store.ts'
+import type { LogStore, StoreIdentity } from '../replication/storage/log-store.ts'
 import { NotesOnDisk } from '../replication/storage/notes.ts'
 import { setStoreAside } from '../replication/storage/recovery/set-aside.ts'
 import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
@@ -45,6 +46,42 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
   return store
 }
 
+/** Throws DamagedStoreError if a recovered store may have lost confirmed writes, and the broker has no peer that could hold them. */
+export function requireWitness(store: LogStore, peers: () => readonly PeerAddress[]): void {
+  if ((store.doubt === 'damaged' || store.hasLostWrites) && peers().length === 0)
+    throw new DamagedStoreError(
+      'The end of the journal is unreadable, and may have held acknowledged records.',
+    )
+}
+
+/**
+ * Keeps a salvaged store away from its former peers, because its logs differ from theirs. It may run only for an unsafe recovery, which
+ * passes `askHello`, and only while none of them responds. Throws DataFolderError.
+ */
+export async function checkSalvaged(
+  folder: string,
+  seeds: readonly PeerAddress[],
+  askHello: WorkingClusterOptions['askHello'] | undefined,
+): Promise<void> {
+  const peers = (await new NotesOnDisk(folder).read('salvaged')) as PeerAddress[] | undefined
+  if (peers === undefined) return
+  const subject = `The data folder ${folder} was salvaged, and cannot rejoin the other brokers of its cluster.`
+  if (askHello === undefined)
+    throw new DataFolderError(
+      `${subject} Stop them all, and run \`synod unsafe-recover\` with this broker's settings.`,
+    )
+  const answers = await Promise.all([...peers, ...seeds].map((peer) => askHello(peer).catch(() => undefined)))
+  const running = answers.find((hello) => hello !== undefined)
+  if (running !== undefined)
+    throw new DataFolderError(`${subject} Broker ${running.brokerId} is running: stop it first.`)
+}
+
+/** Adds the last resort to the message of a damaged store that no peer can replace. */
+export function withSalvageAdvice(folder: string, damage: string): DamagedStoreError {
+  const command = sh`synod salvage ${folder} --to ${`${resolve(folder)}-salvaged`}`
+  return new DamagedStoreError(`${damage} To save what is intact and see what is lost, run: ${command}`)
+}
+
 /**
  * A value that differs between a data folder and its copies: the journal directory's creation time, or its inode if the file system records
  * none. It uses a directory, because a repair can replace any file.
@@ -80,12 +117,13 @@ async function openOrReplace(
   try {
     if (damage === undefined) return await openLevelStore(folder, storeOptions)
   } catch (error) {
-    if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
+    if (!(error instanceof DamagedStoreError)) throw error
+    if (!hasPeers) throw withSalvageAdvice(folder, error.message)
     damage = error.message
   }
   if (!(await canBeRebuilt(expectedClusterId ?? present?.clusterId)))
     throw new DamagedStoreError(
-      `${damage} The store was left in place, because no seed has a working majority to rebuild it from. Start the other brokers first; if they report the same, restore the missing files or a backup.`,
+      `${damage} The store was left in place, because no seed has a working majority to rebuild it from. Start the other brokers first; if they report the same, restore the missing files or a backup, or see \`synod salvage --help\`.`,
     )
   warn(`${damage} The store is set aside as ${await replace(folder, present?.storeId ?? 'unknown')}.`)
   return openLevelStore(folder, storeOptions)

@@ -26,8 +26,10 @@ export interface AppliedPosition {
  * - `probe`: the sender's current position.
  * - `reply`: the same, in response to a probe from a replica that is behind.
  * - `ack`: the sender's position at the slot that it was probed with.
+ * - `recheck`: a probe during a dispute. A receiver at another slot responds too, so that the sender learns whether the logs match.
+ * - `chain`: the sender's chain value at an earlier slot, which the receiver has named. Its `nextOffset` is 0.
  */
-export type DigestKind = 'probe' | 'reply' | 'ack'
+export type DigestKind = 'probe' | 'reply' | 'ack' | 'recheck' | 'chain'
 
 /** One message of a consistency check: positions of groups that both brokers host. */
 export interface Digest {

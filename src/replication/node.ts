@@ -28,6 +28,7 @@ import { Snapshots } from './replica/snapshots.ts'
 import { CallTable } from './routing/call-table.ts'
 import { Router } from './routing/router.ts'
 import { StoppedReplicas } from './routing/stopped-replicas.ts'
+import { VoteSurvey } from './routing/vote-survey.ts'
 import type { LogStore } from './storage/log-store.ts'
 import type { Transport } from './transport/transport.ts'
 
@@ -76,6 +77,7 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   readonly heartbeats: Heartbeats
   readonly peers: Peers
   readonly voteEligibility: VoteEligibility
+  readonly voteSurvey: VoteSurvey
   readonly consistencyChecks: ConsistencyChecks
   readonly stoppedReplicas: StoppedReplicas
   readonly router: Router
@@ -144,9 +146,15 @@ export function buildNode<Meta extends Placements>(
     isAlive: (broker) => heartbeats.isAlive(broker),
     send: (to, digest) => transport.sendDigest(to, digest),
     error: (sentence) => logger.error({}, sentence),
-    fatal,
+    diverged: (group, error, isOutvoted) => {
+      if (registry.partition(group) !== undefined) return hosting.stopDiverged(group, error, isOutvoted)
+      // A broker cannot work without its replica of the metadata.
+      if (isOutvoted) voteEligibility.abandon(error.message).catch(fatal)
+      else fatal(error)
+    },
     outvoted: (group, sentence) => hosting.stopReplica(group, new Error(sentence)),
   })
+  compareAtFirstContact(consistencyChecks, heartbeats, brokerId)
   const replicaEvents = new EventEmitter<ReplicaEvents>()
   const host: ReplicaHost = {
     loop,
@@ -171,8 +179,22 @@ export function buildNode<Meta extends Placements>(
     host,
     onStopped: (groups) => stoppedReplicas.changed(groups),
   })
+  const voteSurvey = new VoteSurvey({ ...shared, voteEligibility, calls: router.calls })
+  const routing = { router, stoppedReplicas, reservations, voteSurvey }
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
-  return { ...shared, ...parts, self, wallMs, router, stoppedReplicas, reservations, traffic: new Traffic() }
+  return { ...shared, ...parts, ...routing, self, wallMs, traffic: new Traffic() }
+}
+
+/** Has the replicas compared as soon as the link to a peer's new process works in both directions. */
+function compareAtFirstContact(checks: ConsistencyChecks, heartbeats: Heartbeats, self: BrokerId): void {
+  const comparedBootIds = new Map<BrokerId, string>()
+  heartbeats.events.on('change', ({ peers }) => {
+    for (const [broker, { alive, links, bootId }] of peers) {
+      if (!alive || !links.has(self) || comparedBootIds.get(broker) === bootId) continue
+      comparedBootIds.set(broker, bootId)
+      checks.peerStarted(broker)
+    }
+  })
 }
 
 function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {

@@ -35,7 +35,8 @@ class ComparedBroker {
       },
       error: (sentence) => void this.errors.push(sentence),
       outvoted: (group) => void this.groups.delete(group),
-      fatal: (error) => {
+      store: { readChain: async () => undefined },
+      diverged: (_group, error) => {
         this.failures.push(error)
         this.digests.stop()
         world.down.add(this.id)

@@ -4,9 +4,9 @@ const POLYNOMIAL = 0x82f63b78
 /** Eight concatenated tables of 256 entries, for the slicing-by-8 algorithm. */
 const TABLES = makeTables()
 
-/** CRC-32C of the bytes [from, end), as used by LevelDB and Kafka. node:zlib offers only CRC-32. */
-export function crc32c(bytes: Uint8Array, from: number, end: number): number {
-  let sum = -1
+/** CRC-32C of the bytes [from, end), as used by LevelDB and Kafka. node:zlib offers only CRC-32. `before` is the sum of earlier bytes. */
+export function crc32c(bytes: Uint8Array, from: number, end: number, before = 0): number {
+  let sum = ~before
   let at = from
   for (; at + 8 <= end; at += 8) {
     const low =
@@ -29,6 +29,22 @@ export function crc32c(bytes: Uint8Array, from: number, end: number): number {
   return ~sum >>> 0
 }
 
+/**
+ * The one bit whose flip changes the checksum of `byteCount` bytes from `expected` to `actual`, counted from the lowest bit of the first
+ * byte. Undefined if no single bit does. A CRC is linear, so the difference depends only on the bit's distance from the end.
+ */
+export function flippedBitOf(expected: number, actual: number, byteCount: number): number | undefined {
+  for (let bit = 8 * byteCount - 1, difference = 1; bit >= 0; bit--) {
+    difference = shifted(difference)
+    if (difference === (expected ^ actual)) return bit
+  }
+  return undefined
+}
+
+function shifted(sum: number): number {
+  return (sum & 1) === 1 ? (sum >>> 1) ^ POLYNOMIAL : sum >>> 1
+}
+
 function byte(bytes: Uint8Array, at: number): number {
   return bytes[at] as number
 }
@@ -41,7 +57,7 @@ function makeTables(): Int32Array {
   const tables = new Int32Array(8 * 256)
   for (let first = 0; first < 256; first++) {
     let value = first
-    for (let bit = 0; bit < 8; bit++) value = (value & 1) === 1 ? (value >>> 1) ^ POLYNOMIAL : value >>> 1
+    for (let bit = 0; bit < 8; bit++) value = shifted(value)
     tables[first] = value
   }
   for (let at = 256; at < tables.length; at++) {

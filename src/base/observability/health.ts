@@ -100,6 +100,11 @@ export const CONDITIONS = {
     advice: 'Check the disk and synod_damaged_entries.',
     ended: 'No corrupt log entry waits for its repair.',
   },
+  abstaining: {
+    level: 'problem',
+    advice: 'Start the other brokers. See docs/guides/damage.md#an-unreadable-last-write.',
+    ended: 'The other replicas have shown that this broker lacks nothing that it confirmed: it votes again.',
+  },
   fenced: {
     level: 'problem',
     advice: 'See docs/guides/recovery.md#replacing-a-disk.',

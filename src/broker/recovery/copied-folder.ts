@@ -5,6 +5,7 @@ import { sleep } from '../../base/time/clock.ts'
 import type { BackgroundTask } from '../../base/time/background-task.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
+import type { LogStore } from '../../replication/storage/log-store.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
@@ -155,6 +156,11 @@ export class CopiedFolder {
       'The data folders are copies, so every topic has begun a new term. Readers of records that the copies lack get `history-lost`.',
     )
   }
+}
+
+/** Makes the first broker that starts on this store treat it as a copy, which may lack records that readers have seen. */
+export function markAsCopy({ notes, identity }: LogStore): Promise<void> {
+  return notes.write('folder', { storeId: identity.storeId, stamp: '' } satisfies FolderNote)
 }
 
 function copySinceMsOf(state: FolderState): number {

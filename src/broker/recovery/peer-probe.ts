@@ -18,7 +18,10 @@ export type AskHello = (address: PeerAddress) => Promise<Hello>
 const ATTEMPTS_MAX = 3
 
 /** The addresses of all other brokers, from both the metadata and the seeds, because brokers may have moved. */
-export function peerAddresses(metadata: Metadata, { brokerId, seeds }: BrokerConfig): readonly PeerAddress[] {
+export function peerAddresses(
+  metadata: Metadata,
+  { brokerId, seeds }: Pick<BrokerConfig, 'brokerId' | 'seeds'>,
+): readonly PeerAddress[] {
   const members = metadata
     .brokers()
     .map(({ id, internalHost: host, internalPort: port }) => ({ id, host, port }))

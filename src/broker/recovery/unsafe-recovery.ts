@@ -167,6 +167,7 @@ class UnsafeRecovery {
     await Promise.all(
       survivors.map(({ broker }) => this.#retry(() => this.#survivors.giveUp(broker, first.lostStores))),
     )
+    await node.store.notes.remove('salvaged')
     const own = first.metadata && (await this.#plan(responding)).plan.metadata
     if (own !== undefined) await this.#takeOver([own])
     await this.#retry(() => controller.catchUp())

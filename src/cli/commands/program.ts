@@ -80,6 +80,10 @@ const COMMANDS: Readonly<
     summary: 'recover from one broker after the others are lost',
     load: async () => (await heavy()).addUnsafeRecover,
   },
+  salvage: {
+    summary: 'save what is intact in a damaged data folder',
+    load: async () => (await import('./salvage.ts')).addSalvage,
+  },
   produce: {
     summary: 'store each input line as a record',
     load: async () => (await light()).addProduce,

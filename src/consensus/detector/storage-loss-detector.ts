@@ -75,6 +75,10 @@ export class StorageLossDetector {
     return this.#peers.get(broker)
   }
 
+  setInDoubt(isInDoubt: boolean): void {
+    this.#storeStatus = { ...this.#storeStatus, isInDoubt }
+  }
+
   /** Fences the local store. Returns false if it was already fenced. */
   exclude(): boolean {
     if (this.#storeStatus.isFenced) return false

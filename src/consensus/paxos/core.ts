@@ -6,7 +6,7 @@ import type { LinkView, PeerView } from './link-view.ts'
 import type { Message } from './messages.ts'
 import type { PaxosOptions, PaxosTuning } from './options.ts'
 import { ReplicaLog } from './log/replica-log.ts'
-import type { Rules } from './rules.ts'
+import type { LogExtent, Rules } from './rules.ts'
 import { mayVote, type StoreStatus } from './may-vote.ts'
 import {
   VOTERS_MAX,
@@ -68,6 +68,11 @@ export class Core {
   status: ReplicaStatus = 'ok'
   /** Whether the local store is known to be intact. Undefined until the host reports it; the replica does not vote before that. */
   storeStatus: StoreStatus | undefined
+  /**
+   * What a replica in doubt knows of the voters of its configuration. `best` is their best log, once the surveys are conclusive.
+   * `isEnding` says that one of them has a pending stop-sign.
+   */
+  survey: { readonly best: LogExtent | undefined; readonly isEnding: boolean } | undefined
   /** The ballot that this replica campaigns with, leads with or follows. */
   ballot: Ballot = NO_BALLOT
   leader: BrokerId | undefined
@@ -190,6 +195,7 @@ export class Core {
     this.majority = this.rules.quorum(this.voters.length)
     this.knownCommits = this.voters.map((voter) => known.get(voter) ?? 0)
     this.highestRound = 0
+    this.survey = undefined
     this.silent.clear()
     this.setLearners(this.#hostLearners, this.#learnersSince)
   }
@@ -233,6 +239,19 @@ export class Core {
       this.storeStatus !== undefined &&
       mayVote(this.self, this.configuration, this.storeStatus)
     )
+  }
+
+  /** Whether the store is in doubt, and this replica does not know yet what it can have promised and accepted. */
+  get awaitsSurvey(): boolean {
+    return this.storeStatus?.isInDoubt === true && this.survey?.best === undefined
+  }
+
+  /** Whether this replica may have accepted and forgotten entries that are neither in its own log nor in that of `candidate`. */
+  mayHaveHeldMore(candidate?: LogExtent): boolean {
+    const best = this.survey?.best
+    if (best === undefined) return this.awaitsSurvey
+    const own = { accepted: this.acceptedBallot, lastSlot: this.log.lastSlot }
+    return this.hasVote && [own, candidate ?? own].every((log) => this.rules.holdsMore(best, log))
   }
 
   begin(moment: Moment): void {

@@ -1,4 +1,4 @@
-import type { BrokerId, ReplicaId, Slot } from '../../base/ids.ts'
+import type { BrokerId, ReplicaId, Slot, StoreId } from '../../base/ids.ts'
 import type { Ballot } from './ballot.ts'
 import type { Message } from './messages.ts'
 import type {
@@ -42,6 +42,8 @@ export type PaxosEvent =
   | { readonly kind: 'links'; readonly links: LinkView }
   /** A peer has confirmed that this store lost no writes, or the store was fenced. No vote is cast before the first such event. */
   | { readonly kind: 'storeStatus'; readonly storeStatus: StoreStatus }
+  /** The other voters' answers to one survey of a store in doubt. A survey must begin after the one before it has ended. */
+  | { readonly kind: 'surveyed'; readonly answers: ReadonlyMap<BrokerId, VoteSummary> }
   | { readonly kind: 'readIndex'; readonly token: number }
   /** Another broker reports that the log is chosen up to `commit`. An idle replica that is behind pulls the rest. */
   | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }
@@ -91,6 +93,17 @@ export type PaxosEvent =
     }
   /** The host has built a checkpoint by replaying the log up to an applied slot. The log may be trimmed to that checkpoint. */
   | { readonly kind: 'replayed'; readonly checkpoint: Checkpoint; readonly parts: readonly Uint8Array[] }
+
+/** How far one replica has promised and accepted, including writes that are still pending. */
+export interface VoteSummary {
+  readonly store: StoreId
+  readonly configuration: number
+  readonly promised: Ballot
+  readonly accepted: Ballot
+  readonly lastSlot: Slot
+  readonly commit: Slot
+  readonly endsWithStopSign: boolean
+}
 
 /** One write of a persist. A `state` write, if there is one, comes first. */
 export type Write =

@@ -40,11 +40,6 @@ export function assertOriginOrder(before: Pick<Entry, 'origin'>, entry: Entry): 
   invariant(compareBallots(before.origin, entry.origin) <= 0, 'I8: origins never decrease along a log.')
 }
 
-/** Compares the chain values of a slot that both this replica and another one know to be chosen. */
-export function assertSameChosen(own: number, learned: number | undefined): void {
-  invariant(own === learned, 'I4: a slot that is chosen in two places has one chain value.')
-}
-
 export function assertApplyOrder(appliedThrough: number, entries: readonly Entry[]): void {
   invariant(entries[0]?.slot === appliedThrough + 1, 'I7: entries are applied in slot order, each once.')
 }

@@ -6,6 +6,8 @@ import type { Configuration } from './state.ts'
 export interface StoreStatus {
   /** The store has lost durable writes and never votes again. */
   readonly isFenced: boolean
+  /** The store's last write is unreadable, so its replicas may have forgotten votes (repair/doubt.ts). */
+  readonly isInDoubt?: boolean
   /** The peer stores that have confirmed, since this process started, that the local store lost no writes. The set only grows. */
   readonly answers: ReadonlySet<StoreId>
   /** The stores that an unsafe recovery has declared lost. They will never answer. */

@@ -6,7 +6,7 @@ import { hearsLeader, onAccept, onAcceptSync, onLearn, onPrepare } from './log/a
 import { sameBallot, type Ballot } from './ballot.ts'
 import { candidateTick, onOwnPromiseDurable, onPromise } from './election/campaign.ts'
 import { Core, NEVER } from './core.ts'
-import type { Effect, Moment, PaxosEvent } from './effects.ts'
+import type { Effect, Moment, PaxosEvent, VoteSummary } from './effects.ts'
 import {
   electionTick,
   onPreVote,
@@ -26,6 +26,7 @@ import { hasPassedBarrier, onReadAck, onReadIndex, onReadProbe, readsTick } from
 import { beginConfiguration, noteProgress, onLearners, onReconfigure } from './membership/reconfigure.ts'
 import { onChooseTail, onTakeOver, tailEnd } from './membership/take-over.ts'
 import { leaderTick, onPrepareRequest, resign } from './log/replication.ts'
+import { isDoubtSettled, onSurveyed, summarizeVotes } from './repair/doubt.ts'
 import {
   onDamaged,
   onRepairRequest,
@@ -114,6 +115,8 @@ export class Paxos {
         return watchTransfer(core)
       case 'storeStatus':
         return onStoreStatus(core, event.storeStatus)
+      case 'surveyed':
+        return onSurveyed(core, event.answers)
       case 'readIndex':
         return onReadIndex(core, event.token)
       case 'commitHint':
@@ -277,6 +280,15 @@ export class Paxos {
   /** Whether this replica may promise and accept now. If not, it does not track the leader either. */
   get isVoter(): boolean {
     return this.#core.isVoter
+  }
+
+  get votes(): VoteSummary {
+    return summarizeVotes(this.#core)
+  }
+
+  /** False while this replica needs `surveyed` events, or has yet to learn whether its store is in doubt. */
+  get isDoubtSettled(): boolean {
+    return this.#core.storeStatus !== undefined && isDoubtSettled(this.#core)
   }
 
   get promised(): Ballot {

@@ -8,9 +8,10 @@ import {
   type StateChecksum,
 } from '../digest.ts'
 import type { BrokerId, GroupId, Slot } from '../../base/ids.ts'
-import { InvariantError } from '../../base/invariant.ts'
 import type { Paxos } from '../../consensus/paxos/paxos.ts'
 import { majority } from '../../base/majority.ts'
+import type { LogStore } from '../storage/log-store.ts'
+import { Disputes, type DisputeOptions, type Divergence } from './disputes.ts'
 
 /** How often groups with new entries are compared. */
 export const EXCHANGE_MS = 10_000
@@ -18,9 +19,6 @@ export const EXCHANGE_MS = 10_000
 export const FULL_EXCHANGE_EVERY = 3
 /** Responses to one broker are batched for this long. */
 const BATCH_MS = 50
-/** Once a peer's log is found to differ, this broker stops unless a majority confirms its own log within this many rechecks. */
-export const RECHECKS_MAX = 5
-export const RECHECK_MS = 250
 
 export interface ComparedReplica {
   readonly group: GroupId
@@ -31,9 +29,10 @@ export interface ComparedReplica {
   checksumState(): void
 }
 
-export interface ConsistencyCheckOptions {
+export interface ConsistencyCheckOptions extends Pick<DisputeOptions, 'diverged'> {
   readonly self: BrokerId
   readonly clock: Pick<Clock, 'later'>
+  readonly store: Pick<LogStore, 'readChain'>
   readonly exchangeMs?: number
   replicas(): Iterable<ComparedReplica>
   replica(group: GroupId): ComparedReplica | undefined
@@ -41,8 +40,6 @@ export interface ConsistencyCheckOptions {
   send(to: BrokerId, digest: Digest): void
   /** Reports that a peer's replica differs from this broker's. Called once per peer and group. */
   error(sentence: string): void
-  /** No majority confirms this broker's data, so it must stop. */
-  fatal(error: Error): void
   /** Stops a replica whose state machine disagrees with a majority, although their logs are the same. */
   outvoted(group: GroupId, sentence: string): void
 }
@@ -52,6 +49,8 @@ interface Pair {
   readonly broker: BrokerId
   /** The highest slot at which both replicas matched, or 0. */
   agreed: number
+  /** The highest slot at which their chains matched, in a comparison that could not include the offsets. */
+  sameChain: number
   /** The last position that was sent and is not acknowledged yet. */
   sent: AppliedPosition | undefined
   /** The peer's position, if it is ahead. It is compared once its slot is applied here. */
@@ -69,11 +68,6 @@ interface GroupChecks {
   readonly pairs: Map<BrokerId, Pair>
 }
 
-interface Dispute extends Divergence {
-  rechecksLeft: number
-  timer: Timer
-}
-
 /**
  * Compares this broker's replicas with the other voters (I4 and I7 in docs/explanation/protocol.md#invariants), and notifies
  * replicas that are behind. Only `applied` may be called while a replica is in the middle of a step. Memory is bounded
@@ -83,7 +77,7 @@ export class ConsistencyChecks {
   readonly #options: ConsistencyCheckOptions
   readonly #groups = new Map<GroupId, GroupChecks>()
   readonly #outbox = new Map<BrokerId, Map<DigestKind, AppliedPosition[]>>()
-  readonly #disputes = new Map<GroupId, Dispute>()
+  readonly #disputes: Disputes
   readonly #ticker: Ticker
   #batchTimer: Timer | undefined
   #exchangeCount = 0
@@ -93,6 +87,12 @@ export class ConsistencyChecks {
   constructor(options: ConsistencyCheckOptions) {
     this.#options = options
     this.#ticker = new Ticker(options.clock, options.exchangeMs ?? EXCHANGE_MS, () => this.#exchange())
+    this.#disputes = new Disputes({
+      ...options,
+      count: (divergence) => this.#countMatching(divergence),
+      recheck: (group) => this.#recheck(group),
+      confirmed: (divergence, sentence) => this.#reportOnce(divergence, sentence),
+    })
   }
 
   /** The number of consistency check messages sent since startup. */
@@ -101,7 +101,7 @@ export class ConsistencyChecks {
   }
 
   get differenceCount(): number {
-    return this.#differenceCount
+    return this.#differenceCount + this.#disputes.count
   }
 
   /** The groups in which a voter had a different state from this replica, after the same entries. */
@@ -122,8 +122,7 @@ export class ConsistencyChecks {
   stop(): void {
     this.#ticker.stop()
     this.#batchTimer?.cancel()
-    for (const { timer } of this.#disputes.values()) timer.cancel()
-    this.#disputes.clear()
+    this.#disputes.stop()
   }
 
   received(from: BrokerId, digest: Digest): void {
@@ -131,13 +130,22 @@ export class ConsistencyChecks {
       const replica = this.#options.replica(position.group)
       if (replica === undefined || from === this.#options.self) continue
       const pair = this.#pair(replica, from)
-      if (pair !== undefined) {
+      if (pair !== undefined && digest.kind !== 'chain') {
         pair.state = position.state
-        this.#compare(replica, pair, from, digest.kind, position)
+        this.#compare(replica, pair, digest.kind, position)
         this.#compareStates(replica)
       }
-      // The sender is not a known voter, but may vote in a newer configuration. Catch up from it if it is ahead.
+      // A sender that is ahead and is not a known voter may vote in a newer configuration, so catch up from it.
       else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
+      else this.#compareChains(replica, from, digest.kind, position)
+    }
+  }
+
+  /** Compares all replicas with those of a peer's new process. Either broker may have started on other data than was compared before. */
+  peerStarted(broker: BrokerId): void {
+    for (const replica of this.#options.replicas()) {
+      this.#groups.get(replica.group)?.pairs.delete(broker)
+      if (replica.position.slot > 0) this.#sendPosition(replica, broker, 'probe')
     }
   }
 
@@ -149,7 +157,7 @@ export class ConsistencyChecks {
       const { broker, awaited } = pair
       if (awaited === undefined || awaited.slot > position.slot) continue
       pair.awaited = undefined
-      if (awaited.slot === position.slot && this.#agrees(pair, broker, position, awaited))
+      if (awaited.slot === position.slot && this.#agrees(pair, position, awaited))
         this.#enqueue(broker, 'ack', position)
     }
   }
@@ -183,27 +191,42 @@ export class ConsistencyChecks {
     this.#sendAll()
   }
 
-  #compare(
-    replica: ComparedReplica,
-    pair: Pair,
-    from: BrokerId,
-    kind: DigestKind,
-    theirs: AppliedPosition,
-  ): void {
+  #compare(replica: ComparedReplica, pair: Pair, kind: DigestKind, theirs: AppliedPosition): void {
     const own = replica.position
-    const known = own.slot === theirs.slot ? own : pair.sent?.slot === theirs.slot ? pair.sent : undefined
-    if (known !== undefined && !this.#agrees(pair, from, known, theirs)) return
+    const { broker: from, sent } = pair
+    const known = own.slot === theirs.slot ? own : sent?.slot === theirs.slot ? sent : undefined
+    if (known !== undefined && !this.#agrees(pair, known, theirs)) return
     if (theirs.slot === own.slot) {
       if (kind !== 'ack') this.#enqueue(from, 'ack', own)
     } else if (theirs.slot > own.slot) {
       pair.awaited = theirs
       replica.onCommitHint(from, theirs.slot)
+      // Only the replica that is ahead can compare the logs. If they differ, this one will never catch up.
+      if (kind === 'recheck') this.#sendPosition(replica, from, 'reply')
     } else {
-      const chain = replica.paxos.chainAt(theirs.slot)
-      if (chain !== undefined && chain !== theirs.chain)
-        this.#differ(pair, from, { ...theirs, chain, nextOffset: undefined }, theirs)
-      else if (kind === 'probe') this.#sendPosition(replica, from, 'reply')
+      this.#compareChains(replica, from, kind, theirs)
+      if (kind === 'probe' || kind === 'recheck') this.#sendPosition(replica, from, 'reply')
     }
+  }
+
+  /** Compares the logs at a slot that this replica has applied, however long ago. It sends its value if the peer needs to know. */
+  #compareChains(replica: ComparedReplica, from: BrokerId, kind: DigestKind, theirs: AppliedPosition): void {
+    const { group, slot } = theirs
+    const compare = (chain: number | undefined) => {
+      if (chain === undefined) return
+      const isSame = chain === theirs.chain
+      if (kind === 'recheck' || (!isSame && kind !== 'chain'))
+        this.#enqueue(from, 'chain', { group, slot, chain, nextOffset: 0 })
+      const pair = this.#pair(replica, from)
+      if (pair === undefined) return
+      if (isSame) pair.sameChain = Math.max(pair.sameChain, slot)
+      else
+        this.#disputes.report({ group, slot, broker: from, own: { chain }, theirs: { chain: theirs.chain } })
+    }
+    const inMemory = replica.paxos.chainAt(slot)
+    if (inMemory !== undefined) return compare(inMemory)
+    // The store reports its own damage, and the peer repeats a probe that is not acknowledged.
+    this.#options.store.readChain(group, slot).then(compare, () => {})
   }
 
   /** Compares state checksums. A replica stops only if a majority agrees against it, since a bug could make all replicas differ. */
@@ -228,64 +251,46 @@ export class ConsistencyChecks {
     }
   }
 
-  #agrees(pair: Pair, broker: BrokerId, own: AppliedPosition, theirs: AppliedPosition): boolean {
-    if (!isSamePosition(own, theirs)) {
-      this.#differ(pair, broker, own, theirs)
+  /** Both positions must be at the same slot. */
+  #agrees(pair: Pair, own: AppliedPosition, theirs: AppliedPosition): boolean {
+    const { group, slot } = own
+    if (own.chain !== theirs.chain || own.nextOffset !== theirs.nextOffset) {
+      pair.sent = undefined
+      this.#disputes.report({ group, slot, broker: pair.broker, own, theirs })
       return false
     }
-    pair.agreed = Math.max(pair.agreed, own.slot)
+    pair.agreed = Math.max(pair.agreed, slot)
     pair.isReported = false
-    if (pair.sent !== undefined && pair.sent.slot <= own.slot) pair.sent = undefined
+    if (pair.sent !== undefined && pair.sent.slot <= slot) pair.sent = undefined
     return true
   }
 
-  /**
-   * Handles a mismatch between this replica's log and a peer's. Before either broker stops, all voters are probed again, so that the peer
-   * notices the mismatch too, and the other voters can show which log is right.
-   */
-  #differ(pair: Pair, broker: BrokerId, own: Divergence['own'], theirs: AppliedPosition): void {
-    const { group, slot } = theirs
-    if (this.#ticker.isStopped || this.#disputes.has(group)) return
-    this.#differenceCount++
-    pair.sent = undefined
-    const timer = this.#options.clock.later(() => this.#recheck(dispute), 0)
-    const dispute: Dispute = { group, slot, own, theirs, broker, rechecksLeft: RECHECKS_MAX, timer }
-    this.#disputes.set(group, dispute)
-  }
-
-  #recheck(dispute: Dispute): void {
-    const { clock, replica: replicaOf, error, fatal } = this.#options
-    const { group, slot, broker } = dispute
-    const replica = replicaOf(group)
-    if (replica === undefined) return void this.#disputes.delete(group)
-    const isFirst = dispute.rechecksLeft === RECHECKS_MAX
-    if (!isFirst && this.#isConfirmed(replica, slot)) {
-      this.#disputes.delete(group)
-      const pair = this.#pair(replica, broker)
-      if (pair === undefined || pair.isReported) return
-      pair.isReported = true
-      return error(
-        `${describeDivergence(dispute)} A majority confirms the local data: that broker must stop.`,
-      )
-    }
-    if (dispute.rechecksLeft === 0) {
-      this.#disputes.delete(group)
-      const verdict = 'No majority confirms the local data.'
-      return fatal(new InvariantError(`${describeDivergence(dispute)} ${verdict}`))
-    }
-    dispute.rechecksLeft--
-    for (const voter of replica.paxos.configuration.voters)
-      if (voter.broker !== this.#options.self) this.#sendPosition(replica, voter.broker, 'probe')
-    this.#sendAll()
-    dispute.timer = clock.later(() => this.#recheck(dispute), RECHECK_MS)
-  }
-
-  /** Whether a majority, including this replica, matched at or above the slot. */
-  #isConfirmed(replica: ComparedReplica, slot: Slot): boolean {
+  #countMatching({ group, slot, own, theirs }: Divergence): ReturnType<DisputeOptions['count']> {
+    const replica = this.#options.replica(group)
+    if (replica === undefined) return undefined
     const { voters } = replica.paxos.configuration
-    let count = 1
-    for (const pair of this.#checksOf(replica).pairs.values()) if (pair.agreed >= slot) count++
-    return count >= majority(voters.length)
+    const matching = voters.filter(({ broker }) => {
+      const pair = this.#pair(replica, broker)
+      // Equal chains say nothing in a dispute about offsets.
+      return (
+        pair === undefined || pair.agreed >= slot || (own.chain !== theirs.chain && pair.sameChain >= slot)
+      )
+    })
+    return { voters: voters.length, matching: matching.length }
+  }
+
+  #recheck(group: GroupId): void {
+    const replica = this.#options.replica(group)!
+    for (const { broker } of replica.paxos.configuration.voters)
+      this.#sendPosition(replica, broker, 'recheck')
+    this.#sendAll()
+  }
+
+  #reportOnce({ group, broker }: Divergence, sentence: string): void {
+    const pair = this.#groups.get(group)?.pairs.get(broker)
+    if (pair === undefined || pair.isReported) return
+    pair.isReported = true
+    this.#options.error(sentence)
   }
 
   #sendPosition(replica: ComparedReplica, to: BrokerId, kind: DigestKind): void {
@@ -313,7 +318,7 @@ export class ConsistencyChecks {
     )
       pairs.set(
         broker,
-        (pair = { broker, agreed: 0, sent: undefined, awaited: undefined, isReported: false }),
+        (pair = { broker, agreed: 0, sameChain: 0, sent: undefined, awaited: undefined, isReported: false }),
       )
     return pair
   }
@@ -344,29 +349,4 @@ export class ConsistencyChecks {
     this.#sentCount++
     this.#options.send(to, { kind, positions })
   }
-}
-
-/** Two replicas of a group disagree about a chosen slot. */
-interface Divergence {
-  readonly group: GroupId
-  readonly slot: Slot
-  /** This replica's values at the disputed slot. `nextOffset` is known only if that is its last applied slot. */
-  readonly own: { readonly chain: number; readonly nextOffset: number | undefined }
-  readonly theirs: AppliedPosition
-  readonly broker: BrokerId
-}
-
-/** Both positions must be at the same slot of the same group. */
-function isSamePosition(a: AppliedPosition, b: AppliedPosition): boolean {
-  return a.chain === b.chain && a.nextOffset === b.nextOffset
-}
-
-function describeDivergence({ group, slot, own, theirs, broker }: Divergence): string {
-  const rule = own.chain === theirs.chain ? 'I7' : 'I4'
-  return `${rule}: group ${group} at slot ${slot} is ${describePosition(own)} here and ${describePosition(theirs)} at broker ${broker}.`
-}
-
-function describePosition({ chain, nextOffset }: Divergence['own']): string {
-  const end = nextOffset === undefined ? '' : ` up to offset ${nextOffset}`
-  return `chain ${chain.toString(16).padStart(8, '0')}${end}`
 }

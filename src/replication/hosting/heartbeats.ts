@@ -140,6 +140,12 @@ export class Heartbeats {
     this.#sendAll()
   }
 
+  /** Tells this broker's replicas whether they may have forgotten votes. */
+  setInDoubt(isInDoubt: boolean): void {
+    this.#options.lossDetector.setInDoubt(isInDoubt)
+    this.#publishStoreStatus()
+  }
+
   /** Announces a shutdown, so that peers no longer choose this broker as a leader. */
   drain(): void {
     this.#isDraining = true

@@ -44,6 +44,8 @@ export class Hosting {
   readonly #stored = new Map<GroupId, StoredGroup>()
   /** Groups whose state machines have failed, with their last configuration. The store keeps them for the next start. */
   readonly #stopped = new Map<GroupId, Configuration>()
+  /** The stopped groups whose logs differ from those of a majority. They stay stopped after a restart. */
+  #diverged = new Set<GroupId>()
   readonly #deletions = new Set<Promise<void>>()
   readonly #kinds = new Map<string, GroupKind>()
   #defaultKind: GroupKind | undefined
@@ -77,6 +79,9 @@ export class Hosting {
     isStopped: () => boolean,
   ): Promise<void> {
     const { host } = this.#options
+    const diverged = ((await host.store.notes.read('diverged')) ?? []) as GroupId[]
+    this.#diverged = new Set(diverged.filter((group) => groups.some((found) => found.group === group)))
+    if (this.#diverged.size < diverged.length) await this.#saveDiverged()
     for (const found of groups) {
       if (isStopped()) return
       const machine = () => {
@@ -171,6 +176,18 @@ export class Hosting {
     this.#noteStopped(group, hosted.replica.paxos.configuration, failure)
   }
 
+  /** Stops a replica that no majority confirms. If a majority has other entries, the replica stays stopped until it is deleted. */
+  stopDiverged(group: GroupId, failure: Error, isOutvoted: boolean): void {
+    this.stopReplica(group, failure)
+    if (!isOutvoted) return
+    this.#diverged.add(group)
+    this.#track(this.#saveDiverged())
+  }
+
+  #saveDiverged(): Promise<void> {
+    return this.#options.host.store.notes.write('diverged', [...this.#diverged])
+  }
+
   #noteStopped(group: GroupId, configuration: Configuration, failure: Error): void {
     const { metadata, logger, onStopped } = this.#options
     const placed = metadata.partition(group)
@@ -251,6 +268,7 @@ export class Hosting {
     const voters = withStores(replicas, (id) =>
       isFirstVoter ? metadata.broker(id)?.store : metadata.currentStore(id),
     )
+    if (this.#diverged.delete(group)) this.#track(this.#saveDiverged())
     const first = { number: isFirstVoter ? 1 : 0, voters, learners: [], fromSlot: NO_SLOT }
     const state = initialState(first, host.store.retiredAt(group))
     host.store.append({ group, writes: [{ kind: 'state', state }], onDurable: () => {} })
@@ -271,6 +289,9 @@ export class Hosting {
   #start(topic: Topic, placement: PartitionPlacement, stored: StoredGroup): void {
     const { self, host, registry } = this.#options
     const { group } = placement
+    const { configuration } = stored.recovered.state
+    if (this.#diverged.has(group))
+      return this.#noteStopped(group, configuration, new Error('Its log differs from that of a majority.'))
     const start: GroupStart = {
       ...stored,
       self,
@@ -279,8 +300,7 @@ export class Hosting {
       onMachineFailure: (failure) => this.stopReplica(group, failure),
     }
     const opened = stored.failure ?? openOrFailure(this.kindOf(topic), start, topic)
-    if (opened instanceof MachineFailure)
-      return this.#noteStopped(group, stored.recovered.state.configuration, opened)
+    if (opened instanceof MachineFailure) return this.#noteStopped(group, configuration, opened)
     if (opened instanceof Error) throw opened
     registry.add(opened)
     this.#setLearners(placement)

@@ -7,7 +7,7 @@ import { hasShrunk, withStart, type NotedStarts } from '../../consensus/detector
 import type { StorageLossDetector } from '../../consensus/detector/storage-loss-detector.ts'
 import type { Conditions } from '../../base/observability/conditions.ts'
 import type { Heartbeats } from './heartbeats.ts'
-import type { LogStore } from '../storage/log-store.ts'
+import type { Doubt, LogStore } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 
 /** How often the durable LSNs that peers reported are saved. Unlike Paxos promises, they may be saved late. */
@@ -16,10 +16,13 @@ const SAVE_EVERY_MS = 10_000
 const URGENT_SAVE_MS = 1_000
 
 export interface VoteEligibilityOptions {
-  readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasLostWrites' | 'notes' | 'identity'>
+  readonly store: Pick<
+    LogStore,
+    'begin' | 'recoveredLsn' | 'hasLostWrites' | 'doubt' | 'endDoubt' | 'notes' | 'identity'
+  >
   readonly bootId: string
   readonly lossDetector: StorageLossDetector
-  readonly heartbeats: Pick<Heartbeats, 'exclude' | 'giveUp'>
+  readonly heartbeats: Pick<Heartbeats, 'exclude' | 'giveUp' | 'setInDoubt'>
   readonly clock: Timers
   readonly conditions: Conditions
   fatal(error: unknown): void
@@ -51,6 +54,16 @@ export class VoteEligibility {
     return this.#reason !== undefined
   }
 
+  get doubt(): Doubt | undefined {
+    return this.#options.store.doubt
+  }
+
+  /** Lets the replicas vote without restrictions, also after a restart. */
+  async endDoubt(): Promise<void> {
+    await this.#options.store.endDoubt()
+    this.#options.heartbeats.setInDoubt(false)
+  }
+
   /** Loads the stores that an unsafe recovery declared lost. Call before answering any peer's hello, which may come from such a store. */
   async recallGivenUp(): Promise<void> {
     const { store, heartbeats } = this.#options
@@ -65,9 +78,17 @@ export class VoteEligibility {
   }
 
   /** Fences the store and stops the broker, after an unsafe recovery went on without it. Its records may differ from the cluster's. */
-  async onGivenUp(): Promise<void> {
-    const { store, heartbeats, fatal } = this.#options
-    this.#reason = `The cluster was recovered without this broker's store (${store.identity.storeId}), which can never rejoin.`
+  onGivenUp(): Promise<void> {
+    const { storeId } = this.#options.store.identity
+    return this.abandon(
+      `The cluster was recovered without this broker's store (${storeId}), which can never rejoin.`,
+    )
+  }
+
+  /** Fences the store and stops the broker, so that the store serves nothing any more. */
+  async abandon(reason: string): Promise<void> {
+    const { heartbeats, fatal } = this.#options
+    this.#reason = reason
     heartbeats.exclude()
     await this.fence(this.#reason)
     const remedy = 'Start the broker again: it then sets the store aside, and joins with an empty one.'
@@ -80,6 +101,7 @@ export class VoteEligibility {
     await store.begin()
     const { starts } = await this.#saveStart()
     lossDetector.began(starts, seenStores(await store.notes.read('seen')))
+    if (store.doubt !== undefined) heartbeats.setInDoubt(true)
     const isLost = store.hasLostWrites || hasShrunk(starts)
     if (isLost || (await store.notes.read('fenced')) !== undefined) heartbeats.exclude()
     this.#ticker.runNow()

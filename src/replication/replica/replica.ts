@@ -3,7 +3,7 @@ import type { Timeout } from '../../base/time/waiters.ts'
 import type { AppliedPosition } from '../digest.ts'
 import type { SynodError } from '../../base/errors.ts'
 import { Paxos } from '../../consensus/paxos/paxos.ts'
-import type { Effect, Moment, PaxosEvent, Proposal } from '../../consensus/paxos/effects.ts'
+import type { Effect, Moment, PaxosEvent, Proposal, VoteSummary } from '../../consensus/paxos/effects.ts'
 import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import type { StoreStatus } from '../../consensus/paxos/may-vote.ts'
@@ -113,6 +113,10 @@ export class Replica<Result> implements LoopTask {
   /** Reports whether the local store is intact. The replica promises and accepts nothing until a status allows it to vote. */
   onStoreStatus(storeStatus: StoreStatus): void {
     this.#push({ kind: 'storeStatus', storeStatus })
+  }
+
+  surveyed(answers: ReadonlyMap<BrokerId, VoteSummary>): void {
+    this.#push({ kind: 'surveyed', answers })
   }
 
   /** A peer reports that all slots up to `commit` are chosen. */

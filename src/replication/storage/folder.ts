@@ -46,12 +46,26 @@ export async function exists(path: string): Promise<boolean> {
 }
 
 /** Returns undefined if the file does not exist. Throws DataFolderError if it exists but cannot be read. */
-export async function readText(path: string): Promise<string | undefined> {
+export async function readBytes(path: string): Promise<Buffer | undefined> {
   try {
-    return await readFile(path, 'utf8')
+    return await readFile(path)
   } catch (error) {
     if (isGone(error)) return undefined
     throw unreadable(path, error)
+  }
+}
+
+export async function readText(path: string): Promise<string | undefined> {
+  return (await readBytes(path))?.toString()
+}
+
+/** A missing folder counts as empty. Throws DataFolderError if it cannot be read. */
+export async function namesIn(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder)
+  } catch (error) {
+    if (isGone(error)) return []
+    throw unreadable(folder, error)
   }
 }
 

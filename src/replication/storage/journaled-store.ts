@@ -18,6 +18,7 @@ import { JournalWriter } from './journal/journal-writer.ts'
 import { recordKey } from './keys.ts'
 import type {
   AppliedState,
+  Doubt,
   JournalWrite,
   LogStore,
   RecoveredGroup,
@@ -27,7 +28,7 @@ import type {
   StoreUsage,
 } from './log-store.ts'
 import type { DiskSpace } from './folder.ts'
-import { readClean, writeClean, type Notes } from './notes.ts'
+import { readClean, readDoubt, writeClean, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
 import { StoreReader } from './read/store-reader.ts'
 import { recoverStore, type Recovered } from './recovery/recovery.ts'
@@ -50,6 +51,7 @@ export class JournaledStore extends StoreReader implements LogStore {
   #lastGroupLsn = 0
   #recoveredLsn = 0
   #cleanLsn = 0
+  #doubt: Doubt | undefined
   /** LSN of each existing group's first record, including records that are still queued. */
   readonly #firstLsns = new Map<GroupId, number>()
   #isClosed = false
@@ -120,6 +122,10 @@ export class JournaledStore extends StoreReader implements LogStore {
     return this.#recoveredLsn < this.#cleanLsn
   }
 
+  get doubt(): Doubt | undefined {
+    return this.#doubt
+  }
+
   /** Whether a write is queued or in flight. */
   get isSyncing(): boolean {
     return this.#writer.isBusy
@@ -147,6 +153,7 @@ export class JournaledStore extends StoreReader implements LogStore {
     this.#lastGroupLsn = recovered.lastGroupLsn
     this.#recoveredLsn = recovered.lastGroupLsn
     this.#cleanLsn = await readClean(this.notes, this.#identity.storeId)
+    this.#doubt = await readDoubt(this.notes)
     this.#assignedLsn = recovered.lastLsn
     for (const { group: number, firstLsn } of this.index.groups.values()) {
       this.#firstLsns.set(number, firstLsn)
@@ -166,6 +173,12 @@ export class JournaledStore extends StoreReader implements LogStore {
     // Remove the file that marks the last clean shutdown. Keep it as evidence if the journal now ends below the LSN saved in it.
     if (!this.hasLostWrites) await this.notes.remove('clean')
     await this.#writeRecord(encodeStart, (lsn) => this.index.recordStart(lsn))
+  }
+
+  async endDoubt(): Promise<void> {
+    await new Promise<void>((resolve) => this.#writer.afterPending(resolve))
+    await this.notes.remove('doubt')
+    this.#doubt = undefined
   }
 
   async recoverRows(group: GroupId): Promise<readonly Row[]> {

@@ -13,6 +13,12 @@ export interface StoreIdentity {
   readonly format: number
 }
 
+/**
+ * Why a store cannot tell whether it has lost its last confirmed write. `torn`: the journal breaks off inside a write, as it does after
+ * a crash. `damaged`: it ends with bytes that no ordinary crash leaves.
+ */
+export type Doubt = 'torn' | 'damaged'
+
 /** One atomic persist of one group. */
 export interface JournalWrite {
   readonly group: GroupId
@@ -119,6 +125,8 @@ export interface LogStore {
   readonly recoveredLsn: number
   /** The journal is shorter than at the last clean shutdown. The disk lost writes, so the store must not vote. */
   readonly hasLostWrites: boolean
+  /** Set by `recover`. It outlasts restarts until `endDoubt` (docs/explanation/protocol-disks.md#an-unreadable-last-write). */
+  readonly doubt: Doubt | undefined
   readonly notes: Notes
   /** The database for the key indexes of topics. Its users open and write it; the store just closes it at shutdown. */
   readonly keyDatabase: DerivedDatabase | undefined
@@ -133,6 +141,8 @@ export interface LogStore {
    * left in the page cache become durable only with a later synced write (docs/explanation/protocol-disks.md#lost-writes).
    */
   begin(): Promise<void>
+  /** Durably clears `doubt`, after all persists that are queued have become durable. */
+  endDoubt(): Promise<void>
   /** The rows of a group's state machine as of its `applied.slot`, in key order. */
   recoverRows(group: GroupId): Promise<readonly Row[]>
 
@@ -162,6 +172,8 @@ export interface LogStore {
    * reads of locations.
    */
   readEntries(group: GroupId, fromSlot: Slot, toSlot: Slot, bytesMax: number): Promise<readonly Entry[]>
+  /** The chain value at a slot. Undefined if the slot is trimmed, or the index does not have it as applied yet. */
+  readChain(group: GroupId, slot: Slot): Promise<number | undefined>
   /** Locates the first batch that was appended at or after this time. Undefined if there is none. */
   findTime(
     group: GroupId,

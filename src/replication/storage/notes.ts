@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib'
 import { removeDurably, writeFileDurably } from '../../base/files.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
 import { exists, readText } from './folder.ts'
+import type { Doubt } from './log-store.ts'
 
 /**
  * Small files next to the journal (docs/explanation/protocol-disks.md#lost-writes):
@@ -10,11 +11,24 @@ import { exists, readText } from './folder.ts'
  * - `seen`: the positions that peers reported for their stores.
  * - `starts`: the positions recovered by the latest startups.
  * - `fenced`: this store lost writes and must never vote again.
+ * - `doubt`: the last write of the journal was unreadable, and the peers have yet to show what it held.
+ * - `diverged`: the groups whose logs differ from those of a majority.
+ * - `salvaged`: the addresses of the former peers of a salvaged store, until an unsafe recovery has given them up.
  * - `replaces`: this store replaces a fenced one, so it already belongs to a cluster.
  * - `folder`: what tells this data folder from its copies.
  * - `short-runs`: the number of consecutive early crashes.
  */
-export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'folder' | 'short-runs'
+export type NoteName =
+  | 'clean'
+  | 'seen'
+  | 'starts'
+  | 'fenced'
+  | 'doubt'
+  | 'diverged'
+  | 'salvaged'
+  | 'replaces'
+  | 'folder'
+  | 'short-runs'
 
 /** The file that marks a store as fenced. Do not rename it: a broker that missed an existing one would let a fenced store vote. */
 export const FENCED_FILE = 'outsider.json'
@@ -22,6 +36,8 @@ export const FENCED_FILE = 'outsider.json'
 export interface Notes {
   /** Returns undefined if the note is missing or corrupt. Losing a note does not count as damage to the store. */
   read(name: NoteName): Promise<unknown>
+  /** Whether the note exists, even if it is corrupt. */
+  has(name: NoteName): Promise<boolean>
   /** Atomic, and durable when it returns. */
   write(name: NoteName, content: unknown): Promise<void>
   /** Durable when it returns. */
@@ -38,6 +54,10 @@ export class NotesOnDisk implements Notes {
 
   async read(name: NoteName): Promise<unknown> {
     return decodeNote(await readText(this.#path(name)))
+  }
+
+  has(name: NoteName): Promise<boolean> {
+    return exists(this.#path(name))
   }
 
   async write(name: NoteName, content: unknown): Promise<void> {
@@ -76,4 +96,15 @@ export function writeClean(notes: Notes, storeId: string, lsn: number): Promise<
 export async function readClean(notes: Notes, store: string): Promise<number> {
   const { storeId, walSeq } = ((await notes.read('clean')) ?? {}) as Record<string, unknown>
   return storeId === store && typeof walSeq === 'number' ? walSeq : 0
+}
+
+/** Records that the journal's last write is unreadable. After a clean shutdown, the LSN in `clean` already tells whether it matters. */
+export async function raiseDoubt(notes: Notes, doubt: Doubt): Promise<void> {
+  if ((await notes.read('clean')) !== undefined || (await readDoubt(notes)) === 'damaged') return
+  await notes.write('doubt', doubt)
+}
+
+export async function readDoubt(notes: Notes): Promise<Doubt | undefined> {
+  if (!(await notes.has('doubt'))) return undefined
+  return (await notes.read('doubt')) === 'torn' ? 'torn' : 'damaged'
 }

@@ -107,7 +107,7 @@ export const arbitraryHeartbeat: Arbitrary<Heartbeat> = fc.record({
 })
 
 export const arbitraryDigest: Arbitrary<Digest> = fc.record({
-  kind: fc.constantFrom('probe', 'reply', 'ack'),
+  kind: fc.constantFrom('probe', 'reply', 'ack', 'recheck', 'chain'),
   positions: fc.array(
     fc.record({
       group: u32.map(groupId),

@@ -25,17 +25,19 @@ for (const [what, entries] of TORN) {
   })
 }
 
-test('a chosen entry that does not continue what is chosen here stops the replica: one of two disks is wrong', () => {
+test('a chosen entry that does not continue what is chosen here is ignored, because either replica may be the wrong one', () => {
   const log = logOf(['a', A])
   const [, other] = logOf(['x', A], ['b', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log, commit: 1 })
   const chunk = { fromSlot: slot(2), entries: [other!], commit: slot(2) }
-  assert.throws(() => replica.receive(3, { kind: 'syncChunk', ...chunk }), /I4: entries chosen elsewhere/)
+  replica.receive(3, { kind: 'syncChunk', ...chunk })
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [1, 1])
 })
 
-test('a chosen entry that differs from the newest one that is chosen here stops the replica as well', () => {
+test('a chosen entry that differs from the newest one that is chosen here is ignored as well', () => {
   const log = logOf(['a', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log, commit: 1 })
-  const chunk = { fromSlot: slot(1), entries: logOf(['x', A]), commit: slot(1) }
-  assert.throws(() => replica.receive(3, { kind: 'syncChunk', ...chunk }), /I4: a slot that is chosen/)
+  const chunk = { fromSlot: slot(1), entries: logOf(['x', A], ['b', A]), commit: slot(2) }
+  replica.receive(3, { kind: 'syncChunk', ...chunk })
+  assert.deepEqual([replica.paxos.lastSlot, replica.paxos.chainAt(slot(1))], [1, log[0]!.chain])
 })

@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict'
-import {
-  EXCHANGE_MS,
-  FULL_EXCHANGE_EVERY,
-  RECHECKS_MAX,
-  RECHECK_MS,
-} from '../../../src/replication/hosting/consistency-checks.ts'
+import { EXCHANGE_MS, FULL_EXCHANGE_EVERY } from '../../../src/replication/hosting/consistency-checks.ts'
+import { RECHECKS_MAX, RECHECK_MS } from '../../../src/replication/hosting/disputes.ts'
 import { DIGEST_POSITIONS_MAX } from '../../../src/replication/digest.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { at, Compared, placeOf } from '../compared.ts'
@@ -135,7 +131,7 @@ test('the position of a non-voter serves as a commit hint but is not compared', 
   assert.deepEqual([sent, digests.differenceCount], [[], 0])
 })
 
-test('a replica whose offsets differ from those of a majority stops its broker, and no other', () => {
+test('a replica whose offsets differ from those of a majority stops, and no other does', () => {
   for (const wrong of [1, 2, 3]) {
     const world = new Compared()
     const held = [1, 2, 3].map((id) => (id === wrong ? at(5, 55, 9) : at(5, 55, 10)))
@@ -153,7 +149,7 @@ test('a replica whose offsets differ from those of a majority stops its broker, 
   }
 })
 
-test('without a majority, both differing brokers stop within a bounded time', () => {
+test('without a majority, both differing replicas stop within a bounded time', () => {
   const world = new Compared()
   world.down.add(3)
   world.hold(1, at(5, 55, 10), at(5, 55, 9), at(5, 55, 10))
@@ -171,6 +167,7 @@ test('another value at a slot that is still in memory is noticed by the one that
   world.clock.advance(EXCHANGE_MS + RECHECK_MS * (RECHECKS_MAX + 2))
   assert.match(world.at(1).errors.join(), /^I4: group 1 at slot 4 is chain 0000002c here and chain 00000063/)
   assert.deepEqual([world.at(1).failures, world.at(3).failures], [[], []])
+  assert.equal(world.at(2).failures.length, 1)
 })
 
 test('a lagging replica compares the probed slot when it applies it', () => {

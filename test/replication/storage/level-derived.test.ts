@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LevelDerivedDatabase } from '../../../src/replication/storage/leveldb/level-derived.ts'
-import { tablesIn } from '../../../src/replication/storage/leveldb/level-tables.ts'
+import { tablesIn } from './samples.ts'
 
 test('a derived database is replaced if a bit has flipped in a table, even after a clean shutdown', async (t) => {
   const parent = await mkdtemp(join(tmpdir(), 'synod-derived-'))

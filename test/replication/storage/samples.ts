@@ -1,3 +1,4 @@
+import { readdir } from 'node:fs/promises'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { chainEntry } from '../../../src/consensus/paxos/entry.ts'
@@ -167,4 +168,8 @@ export function applied(to: number, from = 1, group = GROUP): Parameters<Journal
 /** The location whose batch holds `offset`, or the first one after it. Undefined at the end of the log. */
 export async function locationAt(store: Pick<LogStore, 'readLocations'>, group: GroupId, offset: number) {
   return (await store.readLocations(group, offset, 1))[0]
+}
+
+export async function tablesIn(folder: string): Promise<readonly string[]> {
+  return (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort()
 }

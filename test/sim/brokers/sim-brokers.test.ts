@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from '../../support/runner/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import { seedsFrom, testDeterminism, testRegressionSeeds, testSeeds } from '../harness/seed-tests.ts'
+import {
+  assertPasses,
+  seedsFrom,
+  testDeterminism,
+  testRegressionSeeds,
+  testSeeds,
+} from '../harness/seed-tests.ts'
 import { FAULTS } from './faults/faults.ts'
 import { LOST_MAJORITY } from './mutants/operation-mutants.ts'
+import { DAMAGING_LOG } from './mutants/damage-mutants.ts'
 import { runBrokers } from './world.ts'
 
 testDeterminism(runBrokers)
@@ -55,4 +62,12 @@ test('a cluster is whole again after a lost majority, however the lost brokers r
     assert.equal(violation?.message, undefined, lostMajority)
     assert.ok(faults.has('recovery'), lostMajority)
   }
+})
+
+test('a power cut that leaves a damaged log violates no rule @long', () => {
+  const mutant = (seed: number) => ({
+    ...NO_MUTANT,
+    swarm: { ...DAMAGING_LOG, brokerCount: seed % 4 === 0 ? 5 : 3 },
+  })
+  return assertPasses((seed) => runBrokers(seed, { mutant: mutant(seed) }), seedsFrom(1, 16))
 })

@@ -175,7 +175,7 @@ export function changesMembers(swarm: BrokersSwarm): boolean {
 /** With fewer than three brokers, the cluster cannot survive the loss of a disk. */
 function drawDataLoss(random: Random, brokerCount: number): DataLoss {
   return brokerCount >= 3 && random.chance(0.08)
-    ? random.pick(['wipe', 'wipe', 'truncate', 'restore'] as const)
+    ? random.pick(['wipe', 'damaged-log', 'truncate', 'restore'] as const)
     : 'none'
 }
 

@@ -15,6 +15,7 @@ import { Probes } from './clients/probes.ts'
 import type { BrokersContext } from './context.ts'
 import { breakLinks } from './faults/broken-links.ts'
 import { drawVictims, repairedCount, scrubUntilClean } from './faults/corruption.ts'
+import { cutPowerAndDamageLog } from './faults/damaged-log.ts'
 import { loseData, wipeOnce } from './faults/data-loss.ts'
 import { FAULTS, STALL_MAX_MS } from './faults/faults.ts'
 import { loseMajority } from './faults/lost-majority.ts'
@@ -200,6 +201,10 @@ class World implements BrokersContext {
       if (await loseData(this, victim, { dataLoss, random, runner: this.#runner }))
         this.#injected.add(dataLoss)
     }
+    if (dataLoss === 'damaged-log')
+      this.#injected.add(
+        await cutPowerAndDamageLog(this.#clients, victim, this.#random.fork('log'), this.#runner),
+      )
     if (dataLoss !== 'none') this.#clients.repair(victim)
     await this.#runner.until(PROGRESS_MAX_MS, () =>
       ['operator', 'repairer'].some((name) => this.#clients.busy.has(name))

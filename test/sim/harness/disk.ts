@@ -2,12 +2,14 @@ import { JournaledStore } from '../../../src/replication/storage/journaled-store
 import type { DerivedDatabase } from '../../../src/replication/storage/key-value.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
+import { raiseDoubt } from '../../../src/replication/storage/notes.ts'
 import { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import { storeId, type BrokerId, type ReplicaId, type StoreId } from '../../../src/base/ids.ts'
 import type { EventQueue } from '../../support/event-queue.ts'
 import type { Random } from '../../support/random.ts'
 import { operationOf, corruptBody, corruptRecord, type OfflineCorruption } from './corruption.ts'
 import { FaultyDatabase, type DatabaseTiming, type DurableData } from './database.ts'
+import { afterLogDamage, type LogDamage } from './level-log.ts'
 import type { SharedMutant } from './mutant.ts'
 import type { SharedSwarm } from './swarm.ts'
 import { TRACED, type Trace } from './trace.ts'
@@ -245,6 +247,22 @@ export class Disk {
     )
     if (losesIndex) this.index.contents = new MemoryKeyValue()
     return true
+  }
+
+  /**
+   * Damages LevelDB's log, which holds the journal's newest records, and does what the next start does before it opens the journal. If
+   * records are lost, so is the index, which would otherwise reveal most losses.
+   */
+  async damageLog(damage: LogDamage, random: Random): Promise<void> {
+    const { contents } = this.journal
+    const newest = await contents.scan({ ...RECORDS, reverse: true, countMax: 1 + random.integer(30) })
+    const { lost, doubt } = afterLogDamage(newest.toReversed(), damage, random, this.context.mutant)
+    await contents.batch(
+      lost.map(({ key }) => ({ type: 'del', key })),
+      { sync: true },
+    )
+    if (lost.length > 0) this.index.contents = new MemoryKeyValue()
+    if (doubt !== undefined) await raiseDoubt(this.notes, doubt)
   }
 
   private drawIndexLoss(): (typeof INDEX_LOSSES)[number] {

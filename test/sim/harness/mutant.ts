@@ -12,6 +12,8 @@ export interface SharedMutant {
   readonly install?: () => () => void
   /** The disk acknowledges syncs of the journal without performing them. */
   readonly isDiskLying?: boolean
+  /** LevelDB reads a damaged log of the journal without Synod's verification. */
+  readonly trustsLevelDb?: boolean
   readonly altersJournal?: (operations: readonly WriteOperation[]) => readonly WriteOperation[]
   /** Changes the index before a restart reads it. */
   readonly tampersIndex?: (index: MemoryKeyValue) => Promise<void>

@@ -2,7 +2,7 @@ import type { StoreTuning } from '../../../src/replication/storage/options.ts'
 import type { Random } from '../../support/random.ts'
 
 /** How one disk loses synced data: it loses the end of its journal, is restored from an old backup, or is wiped. */
-export type DataLoss = 'none' | 'truncate' | 'restore' | 'wipe'
+export type DataLoss = 'none' | 'damaged-log' | 'truncate' | 'restore' | 'wipe'
 
 /** The parameters of a run that both simulators draw from the seed. */
 export interface SharedSwarm {

@@ -20,10 +20,7 @@ import type { FuzzTarget } from './target.ts'
  * each case the replica itself could be the faulty one, so continuing would be unsafe.
  */
 const STOPS: ReadonlySet<string> = new Set([
-  // Two replicas hold different values for one chosen slot: one of both disks or programs is wrong.
-  'I4: a slot that is chosen in two places has one chain value.',
-  'I4: entries chosen elsewhere continue the locally chosen log.',
-  // As above, or two replicas hold different values that one ballot accepted at a slot.
+  // Two replicas hold different values for a chosen slot, or for a slot that one ballot accepted.
   'P2c: the best log of a quorum continues the kept part of the local log.',
   // A follower accepted more than this leader sent, so the leader may have forgotten an earlier use of its ballot.
   'A follower accepts only entries that its leader sent.',

@@ -26,6 +26,10 @@ export class MemoryNotes implements Notes {
     return text === undefined ? undefined : JSON.parse(text)
   }
 
+  async has(name: NoteName): Promise<boolean> {
+    return this.#contents.has(name)
+  }
+
   async write(name: NoteName, content: unknown): Promise<void> {
     this.#contents.set(name, JSON.stringify(content))
   }

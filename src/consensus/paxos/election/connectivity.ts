@@ -56,6 +56,7 @@ export function isEligible(core: Core): boolean {
     core.links?.selfDraining !== true &&
     core.log.commit >= core.configuration.fromSlot &&
     isIntact(core) &&
+    !core.mayHaveHeldMore() &&
     isQuorumConnected(core)
   )
 }

@@ -13,8 +13,10 @@ export function isSilenced(core: Core): boolean {
 /** Starts voting, or stops permanently if the store was fenced. */
 export function onStoreStatus(core: Core, storeStatus: StoreStatus): void {
   const wasVoter = core.isVoter
+  const endsDoubt = core.mayHaveHeldMore() && storeStatus.isInDoubt !== true
   core.storeStatus = storeStatus
-  if (core.isVoter === wasVoter) return
+  if (storeStatus.isInDoubt !== true) core.survey = undefined
+  if (core.isVoter === wasVoter && !(wasVoter && endsDoubt)) return
   if (!core.isVoter) return leaveVoters(core)
   if (core.voters.length === 1) core.preVoteAtMs = core.nowMs
   reconsider(core)
@@ -30,7 +32,7 @@ function leaveVoters(core: Core): void {
 }
 
 /** Asks the last known leader for a Prepare right away, because its messages were dropped while this replica could not vote. */
-function askToBePrepared(core: Core): void {
+export function askToBePrepared(core: Core): void {
   const { promised } = core
   const { broker } = promised
   if (broker !== core.self && core.voters.includes(broker))

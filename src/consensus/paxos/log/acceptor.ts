@@ -46,7 +46,8 @@ function nack(core: Core, to: BrokerId): void {
 function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
   const { log } = core
   const lastSlot = core.rules.promisable(log)
-  if (lastSlot === undefined) return sendNonVotingPromise(core, to, candidate.ballot)
+  if (lastSlot === undefined || core.mayHaveHeldMore(candidate))
+    return sendNonVotingPromise(core, to, candidate.ballot)
   let base = lastSlot
   if (core.rules.holdsMore({ accepted: core.acceptedBallot, lastSlot }, candidate)) {
     base = sameBallot(core.acceptedBallot, candidate.accepted) ? candidate.lastSlot : candidate.commit
@@ -58,7 +59,7 @@ function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
 }
 
 /** Sends a promise that does not count towards a majority. It makes the leader resend the log from this replica's commit index. */
-function sendNonVotingPromise(core: Core, to: BrokerId, ballot: Ballot): void {
+export function sendNonVotingPromise(core: Core, to: BrokerId, ballot: Ballot): void {
   const { lastSlot } = core.log
   emitPromise(core, to, { ballot, lastSlot, base: lastSlot, suffix: [], nonVoting: true, tooFar: false })
 }

@@ -5,7 +5,7 @@ import type { Ballot } from '../ballot.ts'
 import { NEVER, type Core } from '../core.ts'
 import type { Write } from '../effects.ts'
 import { continues } from '../entry.ts'
-import { assertApplyOrder, assertCommitBallot, assertLearned, assertSameChosen } from '../invariants.ts'
+import { assertApplyOrder, assertCommitBallot, assertLearned } from '../invariants.ts'
 import { repairFrom } from '../repair/apply-repair.ts'
 import type { SyncChunk, SyncRequest } from '../messages.ts'
 import { reconsider, stepDown } from '../election/role.ts'
@@ -92,16 +92,13 @@ function endOfPart(core: Core, { fromSlot, entries }: SyncChunk): number {
 function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
   const { log } = core
   const known = Math.min(end, log.commit)
-  if (known >= chunk.fromSlot && known >= log.start) {
-    assertSameChosen(log.chainAt(known), chunk.entries[known - chunk.fromSlot]?.chain)
-  }
+  // A chunk that contradicts the chosen entries here shows that invariant I4 is broken, but not at which replica. So it is ignored, and
+  // the host's consistency checks stop the replica that no majority confirms.
+  const isComparable = known >= chunk.fromSlot && known >= log.start
+  if (isComparable && log.chainAt(known) !== chunk.entries[known - chunk.fromSlot]?.chain) return false
   if (end <= log.commit) return false
   const fresh = chunk.entries.slice(log.commit + 1 - chunk.fromSlot, end + 1 - chunk.fromSlot)
-  const first = fresh[0]
-  invariant(
-    first !== undefined && log.linksAt(log.commit, first),
-    'I4: entries chosen elsewhere continue the locally chosen log.',
-  )
+  if (!log.linksAt(log.commit, fresh[0]!)) return false
   let agreeing = 0
   while (agreeing < fresh.length && log.commit + agreeing < log.lastSlot) {
     if (log.chainAt(log.commit + agreeing + 1) !== fresh[agreeing]?.chain) break

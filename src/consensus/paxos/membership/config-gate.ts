@@ -12,5 +12,5 @@ export function passesConfigGate(core: Core, from: BrokerId, number: number, com
   const own = core.configuration.number
   if (number > own) pullMore(core, from, commit)
   if (number < own) sendStopSign(core, from, commit)
-  return number === own && core.isVoter && core.voters.includes(from)
+  return number === own && core.isVoter && !core.awaitsSurvey && core.voters.includes(from)
 }

@@ -16,6 +16,7 @@ const REPAIRS_MAX = 16
 /** The status to report. A replica that is both damaged and catching up reports the damage. */
 export function statusOf(core: Core): ReplicaStatus {
   const { log, status } = core
+  if (core.mayHaveHeldMore()) return 'abstaining'
   if (log.damage.count === 0) return status
   return log.isAbstaining ? 'abstaining' : 'repairing'
 }

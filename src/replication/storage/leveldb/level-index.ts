@@ -3,17 +3,21 @@ import { removeDurably, renameDurably } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
 import { damageOf, LevelKeyValue, type LevelOptions } from './level-key-value.ts'
 import { findDamagedTables } from './level-tables.ts'
+import { rewriteFlawed, verifyDatabase } from './verify-database.ts'
 import { INDEX_WRITE_BUFFER_BYTES } from '../options.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 const CACHE_BYTES = 16 * 1024 * 1024
-/** Suffix that hides a table from LevelDB. */
-const UNREADABLE = '.unreadable'
 
 export interface LevelIndex {
   readonly database: LevelKeyValue
   /** Replaces the database with an empty one. */
   setAside(): Promise<void>
+}
+
+interface IndexOptions extends Pick<LevelOptions, 'syncsAll'> {
+  readonly mustExist: boolean
+  readonly warn: (sentence: string) => void
 }
 
 /**
@@ -24,50 +28,33 @@ export interface LevelIndex {
  */
 export async function openLevelIndex(
   folder: string,
-  options: { readonly mustExist: boolean; readonly warn: (sentence: string) => void },
+  { mustExist, warn, ...more }: IndexOptions,
 ): Promise<LevelIndex> {
-  if (options.mustExist && !(await exists(join(folder, 'CURRENT')))) {
-    options.warn(`The index in ${folder} is missing; it is rebuilt from the journal.`)
+  const replace = (reason: string) => {
+    warn(`The index in ${folder} cannot be opened (${reason}); it is set aside and rebuilt from the journal.`)
+    return setAside(folder)
+  }
+  if (await exists(join(folder, 'CURRENT'))) {
+    const verified = await verifyDatabase(folder, findDamagedTables)
+    await ('damage' in verified ? replace(verified.damage) : rewriteFlawed(verified, warn))
+  } else if (mustExist) {
+    warn(`The index in ${folder} is missing; it is rebuilt from the journal.`)
     await setAside(folder)
   }
-  const unreadable = await hideDamagedTables(folder)
-  const database = await openOrReplace(folder, unreadable, options.warn)
-  // Delete the damaged tables. LevelDB opened without them, so they were unfinished leftovers of a crash.
-  for (const table of unreadable) await removeDurably(join(folder, table + UNREADABLE))
-  return { database, setAside: () => database.reopen(() => setAside(folder)) }
-}
-
-async function openOrReplace(
-  folder: string,
-  unreadable: readonly string[],
-  warn: (sentence: string) => void,
-): Promise<LevelKeyValue> {
   const options: LevelOptions = {
+    ...more,
     writeBufferBytes: INDEX_WRITE_BUFFER_BYTES,
     cacheBytes: CACHE_BYTES,
     mayCreate: true,
     damaged: (reason) => new DamagedIndexError(`LevelDB cannot read it (${reason}).`),
   }
-  try {
-    return await LevelKeyValue.open(folder, options)
-  } catch (error) {
+  const database = await LevelKeyValue.open(folder, options).catch(async (error: unknown) => {
     const reason = damageOf(error)
     if (reason === undefined) throw error
-    const tables = unreadable.length === 0 ? '' : `; damaged tables: ${unreadable.join(', ')}`
-    warn(
-      `The index in ${folder} cannot be opened (${reason}${tables}); it is set aside and rebuilt from the journal.`,
-    )
-    await setAside(folder)
+    await replace(reason)
     return await LevelKeyValue.open(folder, options)
-  }
-}
-
-/** Renames damaged tables. LevelDB then refuses to open if it needs one, and ignores unfinished or obsolete ones. */
-async function hideDamagedTables(folder: string): Promise<readonly string[]> {
-  if (!(await exists(folder))) return []
-  const tables = await findDamagedTables(folder)
-  for (const table of tables) await renameDurably(join(folder, table), join(folder, table + UNREADABLE))
-  return tables
+  })
+  return { database, setAside: () => database.reopen(() => setAside(folder)) }
 }
 
 /** Keeps the latest damaged index for inspection. Synod never reads it, so an operator may delete it. */

@@ -1,7 +1,10 @@
 import { readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Level } from 'level'
+import { codeOf } from '../../../base/errors.ts'
 import { removeDurably, syncFolder } from '../../../base/files.ts'
+import { exists } from '../folder.ts'
+import { DataFolderError } from '../storage-errors.ts'
 import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../key-value.ts'
 
 /** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
@@ -15,6 +18,8 @@ export interface LevelOptions {
   readonly cacheBytes: number
   /** If false, the database must already exist. */
   readonly mayCreate: boolean
+  /** Also syncs the batches for which the caller does not ask it. */
+  readonly syncsAll?: boolean
   /** Creates the error that a read throws when LevelDB reports damaged files. */
   readonly damaged: (reason: string) => Error
   /** Runs after `close`, unless a write has failed. */
@@ -68,7 +73,7 @@ export class LevelKeyValue implements KeyValue {
         if (operation.type === 'put') batch.put(operation.key, operation.value)
         else batch.del(operation.key)
       }
-      await batch.write({ sync: options.sync })
+      await batch.write({ sync: options.sync || this.#options.syncsAll === true })
     } catch (error) {
       this.#hasFailed = true
       throw error
@@ -157,6 +162,22 @@ export function damageOf(error: unknown): string | undefined {
   for (let each = error, depth = 0; each instanceof Error && depth < 4; each = each.cause, depth++)
     if (DAMAGE.test(each.message)) return each.message
   return undefined
+}
+
+/** Throws DataFolderError if another process has the database open. It reads and changes none of the data. */
+export async function requireUnlocked(folder: string): Promise<void> {
+  if (!(await exists(folder))) return
+  // With these options, opening always fails right after LevelDB has tried to take the lock.
+  const database = new Level(folder, { createIfMissing: false, errorIfExists: true })
+  await database.open().catch((error: unknown) => rejectIfLocked(folder, error))
+}
+
+/** Throws DataFolderError if `error`, from opening the database in `folder`, says that another process holds its lock. */
+export function rejectIfLocked(folder: string, error: unknown): void {
+  if (error instanceof Error && codeOf(error.cause) === 'LEVEL_LOCKED')
+    throw new DataFolderError(`The data folder ${dirname(folder)} is in use by another broker.`, {
+      cause: error,
+    })
 }
 
 async function openDatabase(folder: string, options: LevelOptions): Promise<Database> {

@@ -1,22 +1,21 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { open, readdir } from 'node:fs/promises'
 import { writeFileDurably } from '../../../base/files.ts'
-import { codeOf } from '../../../base/errors.ts'
 import { storeId } from '../../../base/ids.ts'
-import { exists, isGone, makeDatabasePrivate, makeFolder, readText, spaceOf, unreadable } from '../folder.ts'
+import { exists, makeDatabasePrivate, makeFolder, readText, spaceOf } from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
 import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
-import { NotesOnDisk } from '../notes.ts'
+import { NotesOnDisk, raiseDoubt } from '../notes.ts'
 import type { StoreFiles, StoreOptions } from '../options.ts'
-import { clearSetAside } from '../recovery/set-aside.ts'
+import { clearSetAside, keepDamagedLog } from '../recovery/set-aside.ts'
 import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
 import { LevelDerivedDatabase } from './level-derived.ts'
 import { openLevelIndex } from './level-index.ts'
-import { LevelKeyValue, type LevelOptions } from './level-key-value.ts'
-import { findTruncatedTables, tablesIn } from './level-tables.ts'
+import { LevelKeyValue, rejectIfLocked, type LevelOptions } from './level-key-value.ts'
+import { doubtOfLogs } from './level-log-file.ts'
+import { rewriteFlawed, verifyDatabase } from './verify-database.ts'
 
 const MEBIBYTE = 1024 * 1024
 const JOURNAL = {
@@ -74,13 +73,11 @@ async function openFiles(
   const indexFolder = join(folder, 'index')
   // The store already exists if there is a store.json, or an index beside the journal. LevelDB must then not create an empty journal.
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
-  // Read the logs of both databases before changing anything, because the index can prove that the journal lost its newest records.
-  for (const database of [journalFolder, indexFolder]) await preloadLogs(database)
+  const warn = (sentence: string) => options.onWarning?.(sentence)
   await makeFolder(folder)
+  if (isFormatted) await prepareJournal(folder, notes, warn)
   const broken = isFormatted ? await guard.begin() : undefined
   if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
-  // List LevelDB's table files, to check them for truncation after opening. Opening deletes obsolete ones, so those left are in use.
-  const tables = isFormatted ? await tablesIn(journalFolder) : []
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,
     mayCreate: !isFormatted,
@@ -88,15 +85,10 @@ async function openFiles(
   })
   guard.endLater()
   try {
-    const [cut] = await findTruncatedTables(journalFolder, tables)
-    if (cut !== undefined)
-      throw new DamagedStoreError(`The journal in ${folder} is damaged: ${cut} is truncated.`)
-    const index = await openLevelIndex(indexFolder, {
-      mustExist: isFormatted,
-      warn: (sentence) => options.onWarning?.(sentence),
-    })
+    // The index is synced so that it proves after a power cut how far the journal had come (rule J2 in ../DESIGN.md).
+    const index = await openLevelIndex(indexFolder, { mustExist: isFormatted, syncsAll: true, warn })
     for (const database of [journalFolder, indexFolder]) await makeDatabasePrivate(database)
-    const keys = new LevelDerivedDatabase(join(folder, 'keys'), (sentence) => options.onWarning?.(sentence))
+    const keys = new LevelDerivedDatabase(join(folder, 'keys'), warn)
     return {
       journal,
       index: index.database,
@@ -108,11 +100,32 @@ async function openFiles(
     }
   } catch (error) {
     await journal.close()
-    if (error instanceof DamagedStoreError) throw error
+    if (error instanceof DataFolderError) throw error
     throw new DataFolderError(`The data folder ${folder} cannot be read (${String(error)}).`, {
       cause: error,
     })
   }
+}
+
+/** Makes it safe for LevelDB to open the journal. What is known of a loss becomes durable before the file that shows it is replaced. */
+async function prepareJournal(
+  folder: string,
+  notes: NotesOnDisk,
+  warn: (sentence: string) => void,
+): Promise<void> {
+  const journal = await verifyDatabase(join(folder, 'journal'))
+  if ('damage' in journal)
+    throw new DamagedStoreError(`The journal in ${folder} cannot be opened (${journal.damage}).`)
+  const doubt = doubtOfLogs(journal.logs)
+  if (doubt !== undefined) await raiseDoubt(notes, doubt)
+  for (const { path, damagedAfter } of journal.logs) {
+    if (damagedAfter === undefined) continue
+    const copy = await keepDamagedLog(folder, path)
+    warn(
+      `A part of ${path} is damaged. The broker uses its intact writes, and keeps the file as ${copy}. See docs/guides/damage.md.`,
+    )
+  }
+  await rewriteFlawed(journal, warn)
 }
 
 /** LevelDB's errors only name a file. This adds what they mean for the broker. */
@@ -138,9 +151,7 @@ async function openDatabase(folder: string, path: string, settings: LevelOptions
   try {
     return await LevelKeyValue.open(path, settings)
   } catch (error) {
-    if (isLocked(error)) {
-      throw new DataFolderError(`The data folder ${folder} is in use by another broker.`, { cause: error })
-    }
+    rejectIfLocked(path, error)
     const reason =
       error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
     const sentence = `The journal in ${folder} cannot be opened (${reason}).`
@@ -148,10 +159,6 @@ async function openDatabase(folder: string, path: string, settings: LevelOptions
     if (CORRUPTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
     throw new DataFolderError(sentence, { cause: error })
   }
-}
-
-function isLocked(error: unknown): boolean {
-  return error instanceof Error && codeOf(error.cause) === 'LEVEL_LOCKED'
 }
 
 /** The file store.json. */
@@ -173,42 +180,5 @@ class IdentityFileOnDisk implements IdentityFile {
 
   async write(identity: StoreIdentity): Promise<void> {
     await writeFileDurably(this.#path, `${formatIdentity(identity)}\n`)
-  }
-}
-
-/** Files that LevelDB reads completely when it opens a database. */
-const READ_AT_OPEN = /^(?:CURRENT|MANIFEST-\d+|\d+\.log)$/
-const PART_BYTES = 256 * 1024
-
-/**
- * Loads the database's logs into the page cache. Call it before opening the database: LevelDB treats an I/O error as
- * the end of a log, and silently deletes the unread rest. Throws DataFolderError if a file cannot be read completely.
- */
-async function preloadLogs(folder: string): Promise<void> {
-  const part = Buffer.allocUnsafe(PART_BYTES)
-  for (const name of await namesIn(folder))
-    if (READ_AT_OPEN.test(name)) await readToEnd(join(folder, name), part)
-}
-
-async function namesIn(folder: string): Promise<readonly string[]> {
-  try {
-    return await readdir(folder)
-  } catch (error) {
-    if (isGone(error)) return []
-    throw unreadable(folder, error)
-  }
-}
-
-async function readToEnd(path: string, part: Buffer): Promise<void> {
-  try {
-    const file = await open(path, 'r')
-    try {
-      for (let count = 1; count > 0;) count = (await file.read(part)).bytesRead
-    } finally {
-      await file.close()
-    }
-  } catch (error) {
-    // Ignore a file that has disappeared. That happens if another broker uses the folder, and LevelDB will report its lock.
-    if (!isGone(error)) throw unreadable(path, error)
   }
 }

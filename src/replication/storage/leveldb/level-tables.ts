@@ -1,10 +1,10 @@
-import { open, readdir, readFile, type FileHandle } from 'node:fs/promises'
+import { open, readFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
-import { isGone } from '../folder.ts'
+import { isGone, unreadable } from '../folder.ts'
 import { crc32c } from '../../../base/codec/crc32c.ts'
+import { maskChecksum, readLevelVarint } from './level-encoding.ts'
 
-const TABLE = /\.ldb$/
 const FOOTER_BYTES = 48
 /** Far larger than any valid index block: a table has a few MiB, with one index entry per 4 KiB. */
 const INDEX_BYTES_MAX = 16 * 1024 * 1024
@@ -12,7 +12,6 @@ const TABLES_AT_ONCE = 32
 const MAGIC = 0xdb4775248b80fb57n
 /** Each block is followed by a compression type byte and a checksum of the block and that byte. */
 const TRAILER_BYTES = 5
-const MASK_DELTA = 0xa282ead8
 
 interface BlockHandle {
   readonly offset: number
@@ -21,18 +20,15 @@ interface BlockHandle {
 
 /**
  * Returns the table files that have a block with a wrong checksum. The binding disables LevelDB's verification but
- * keeps its assertions, so a flipped bit causes a wrong value, a missing key or a crash. The database must be closed. A
- * table left unfinished by a crash counts as damaged, although LevelDB may not need it.
+ * keeps its assertions, so a flipped bit causes a wrong value, a missing key or a crash. The database must be closed.
  */
-export async function findDamagedTables(folder: string): Promise<readonly string[]> {
+export async function findDamagedTables(
+  folder: string,
+  names: readonly string[],
+): Promise<readonly string[]> {
   const damaged: string[] = []
-  for (const name of await tablesIn(folder))
-    if (!isIntactTable(await readFile(join(folder, name)))) damaged.push(name)
+  for (const name of names) if (!isIntactTable(await readFile(join(folder, name)))) damaged.push(name)
   return damaged
-}
-
-export async function tablesIn(folder: string): Promise<readonly string[]> {
-  return (await readdir(folder)).filter((name) => TABLE.test(name)).sort()
 }
 
 /**
@@ -70,7 +66,7 @@ async function hasIntactFooter(path: string): Promise<boolean> {
   } catch (error) {
     if (error instanceof RangeError || error instanceof MalformedBytesError) return false
     if (isGone(error)) return true
-    throw error
+    throw unreadable(path, error)
   }
 }
 
@@ -102,8 +98,7 @@ export function isIntactTable(table: Buffer): boolean {
 function blockAt(table: Buffer, { offset, bytes }: BlockHandle): Buffer {
   const end = offset + bytes
   if (end + TRAILER_BYTES > table.length) throw new RangeError('A block extends past its table.')
-  const checksum = crc32c(table, offset, end + 1)
-  const masked = (((checksum >>> 15) | (checksum << 17)) + MASK_DELTA) >>> 0
+  const masked = maskChecksum(crc32c(table, offset, end + 1))
   if (table.readUInt32LE(end + 1) !== masked) throw new RangeError('A block fails its checksum.')
   return table.subarray(offset, end)
 }
@@ -116,9 +111,9 @@ function handlesIn(block: Buffer): BlockHandle[] {
   const reader = new ByteReader(block.subarray(0, end))
   const handles: BlockHandle[] = []
   while (reader.remaining > 0) {
-    readVarint(reader)
-    const keyBytes = readVarint(reader)
-    const valueBytes = readVarint(reader)
+    readLevelVarint(reader)
+    const keyBytes = readLevelVarint(reader)
+    const valueBytes = readLevelVarint(reader)
     reader.bytes(keyBytes)
     handles.push(handleFrom(new ByteReader(reader.bytes(valueBytes))))
   }
@@ -126,15 +121,5 @@ function handlesIn(block: Buffer): BlockHandle[] {
 }
 
 function handleFrom(reader: ByteReader): BlockHandle {
-  return { offset: readVarint(reader), bytes: readVarint(reader) }
-}
-
-function readVarint(reader: ByteReader): number {
-  let value = 0
-  for (let scale = 1; scale <= 2 ** 49; scale *= 128) {
-    const byte = reader.u8()
-    value += (byte & 0x7f) * scale
-    if (byte < 0x80) return value
-  }
-  throw new RangeError('A varint is too long.')
+  return { offset: readLevelVarint(reader), bytes: readLevelVarint(reader) }
 }

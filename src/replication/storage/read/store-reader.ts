@@ -14,7 +14,7 @@ import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-error
 import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
 import { findTime, readLocations } from './location-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
-import { slotAfter, type SlotRange } from './run-reader.ts'
+import { chainAt, slotAfter, type SlotRange } from './run-reader.ts'
 
 /** The read half of `JournaledStore`. It reports damaged data and never returns it. */
 export abstract class StoreReader {
@@ -49,6 +49,14 @@ export abstract class StoreReader {
 
   groupBytes(group: GroupId): number {
     return this.index.groups.get(this.incarnations.numberOf(group))?.bytes ?? 0
+  }
+
+  readChain(group: GroupId, slot: Slot): Promise<number | undefined> {
+    return this.#read(group, undefined, async (log) =>
+      slot < firstSlotOf(log) - 1 || slot > log.applied.slot
+        ? undefined
+        : await chainAt(this.index, log, slot),
+    )
   }
 
   /** Runs a read of one group. Rows that disappear because of a concurrent deletion, trim or truncation do not count as damage. */

@@ -1,13 +1,25 @@
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readdir, readFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { createFolderDurably, removeDurably, renameDurably, writeFileDurably } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
 import { FENCED_FILE } from '../notes.ts'
 import { DataFolderError } from '../storage-errors.ts'
 
 const PREFIX = 'damaged-'
+/** The subfolder with the journal's damaged log files, as they were found. */
+export const DAMAGED_LOGS = `${PREFIX}logs`
 /** The files that move with a damaged store, besides the journal and store.json. Some, like the fence marker, prove it unusable. */
-const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
+const OTHER_FILES = [
+  'index',
+  'index-damaged',
+  'keys',
+  'clean.json',
+  'short-runs.json',
+  'doubt.json',
+  'diverged.json',
+  DAMAGED_LOGS,
+  FENCED_FILE,
+]
 
 /**
  * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing. The file
@@ -27,8 +39,15 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   return name
 }
 
+/** Copies a damaged log file of the journal to where LevelDB does not delete it, and returns that path. */
+export async function keepDamagedLog(folder: string, path: string): Promise<string> {
+  const copy = await freePath(join(folder, DAMAGED_LOGS, basename(path)))
+  await writeFileDurably(copy, await readFile(path), { createsFolder: true })
+  return copy
+}
+
 /**
- * Deletes a damaged index that was kept for inspection. Throws DataFolderError if a whole damaged store was kept, because that may hold the
+ * Deletes a damaged index that was kept for inspection. Throws DataFolderError if a damaged store or log was kept, because that may hold the
  * only copy of some data.
  */
 export async function clearSetAside(folder: string): Promise<void> {

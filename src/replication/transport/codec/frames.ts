@@ -22,7 +22,7 @@ import { formatOfKind, type FrameFormat } from './message-codec.ts'
 import { CANCEL, FAILURE, REQUEST, RESPONSE } from './request-codec.ts'
 
 const DIGEST = struct<Digest>({
-  kind: oneOf(['probe', 'reply', 'ack']),
+  kind: oneOf(['probe', 'reply', 'ack', 'recheck', 'chain']),
   positions: listOf(
     ranged(u8, 0, DIGEST_POSITIONS_MAX),
     struct<AppliedPosition>({

@@ -91,6 +91,10 @@ export class ArchivedBlocks {
     return this.#files.size - this.list.length - (this.planned === undefined ? 0 : 1)
   }
 
+  allRows() {
+    return [...this.progress.allRows(), ...this.#files.allRows()]
+  }
+
   files(): Iterable<ArchivedBlock> {
     return this.#files.values()
   }

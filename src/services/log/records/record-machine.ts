@@ -331,6 +331,15 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.archive.trim(this.logStart)
   }
 
+  /** The state of a partition that has only this one's start and archive, and takes a copy of its other records from `offset` on. */
+  withoutLocalRecords(): { readonly rows: readonly Row[]; readonly offset: number } {
+    const offset = Math.max(this.logStart, this.archive.progress.value.localFrom)
+    const blank = new RecordMachine({ dedupWindowMs: 1, dedupWindowCount: 1 })
+    blank.#shownFrom.raise(this.logStart)
+    blank.#restoredBelow.raise(offset)
+    return { rows: [...blank.allRows(), ...this.archive.allRows()], offset }
+  }
+
   override restore(rows: readonly Row[], applied: AppliedPoint): void {
     super.restore(rows)
     this.#appliedSlot = applied.slot

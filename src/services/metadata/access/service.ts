@@ -61,7 +61,7 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
       wallMs,
       clusterSecrets: () => secrets.all(),
       isLocal: isOnlyLocal(config),
-      hasLostWrites: () => node.voteEligibility.hasLostWrites,
+      hasLostWrites: () => node.voteEligibility.hasLostWrites || node.store.doubt !== undefined,
       isInsecure: config.insecure,
     })
     const auditTopic = { name: AUDIT_TOPIC, partitions: 1 } as const

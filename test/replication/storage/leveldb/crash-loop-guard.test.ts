@@ -95,7 +95,7 @@ test('reports a damaged store at the first startup if a journal table is truncat
   await truncate(join(journal, last), (await stat(join(journal, last))).size - 100)
   await assert.rejects(openLevelStore(folder, new TestHost().options()), (error) => {
     assert.ok(error instanceof DamagedStoreError)
-    assert.match(error.message, /is damaged: \d+\.ldb is truncated\.$/)
+    assert.match(error.message, /damaged tables: \d+\.ldb/)
     return true
   })
 })

@@ -7,9 +7,9 @@ import {
   findTruncatedTables,
   findDamagedTables,
   isIntactTable,
-  tablesIn,
 } from '../../../../src/replication/storage/leveldb/level-tables.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
+import { tablesIn } from '../samples.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
 /** A folder with one table of several blocks. */
@@ -49,17 +49,17 @@ test('finds every flipped bit of what LevelDB reads of a table @long', async (t)
 
 test('detects a truncated or invalid table', async (t) => {
   const { folder, name } = await writeTable(t)
-  assert.deepEqual(await findDamagedTables(folder), [])
+  assert.deepEqual(await findDamagedTables(folder, await tablesIn(folder)), [])
   const path = join(folder, name)
   const table = await readFile(path)
   for (const bytes of [table.length - 1, table.length / 2, 60, 8, 0]) {
     await writeFile(path, table)
     await truncate(path, Math.floor(bytes))
-    assert.deepEqual(await findDamagedTables(folder), [name], `${bytes} bytes`)
+    assert.deepEqual(await findDamagedTables(folder, await tablesIn(folder)), [name], `${bytes} bytes`)
     assert.deepEqual(await findTruncatedTables(folder, [name]), [name], `${bytes} bytes`)
   }
   await writeFile(path, Buffer.alloc(table.length, 0xff))
-  assert.deepEqual(await findDamagedTables(folder), [name])
+  assert.deepEqual(await findDamagedTables(folder, await tablesIn(folder)), [name])
   assert.deepEqual(await findTruncatedTables(folder, [name]), [name])
 })
 

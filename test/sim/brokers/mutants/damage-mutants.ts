@@ -1,4 +1,5 @@
 import { VoteEligibility } from '../../../../src/replication/hosting/vote-eligibility.ts'
+import { StorageLossDetector } from '../../../../src/consensus/detector/storage-loss-detector.ts'
 import { DamageMonitor } from '../../../../src/broker/monitors/damage-monitor.ts'
 import { CallTable } from '../../../../src/replication/routing/call-table.ts'
 import { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
@@ -18,8 +19,29 @@ const CORRUPTING: Partial<BrokersSwarm> = {
   scrubEveryMs: 300,
 }
 
+/** A power cut and a damaged log, after a short fault phase. */
+export const DAMAGING_LOG: Partial<BrokersSwarm> = {
+  dataLoss: 'damaged-log',
+  brokerCount: 3,
+  faultPhaseMs: 500,
+  bitFlipEveryMs: Infinity,
+  offlineCorruptionsMax: 0,
+}
+
 /** Bugs in the handling of disk damage. */
 export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
+  {
+    name: 'trusts-leveldb',
+    about: 'LevelDB opens a damaged log, and drops the rest of its block.',
+    swarm: DAMAGING_LOG,
+    trustsLevelDb: true,
+  },
+  {
+    name: 'votes-in-doubt',
+    about: 'A store votes although its last write is unreadable.',
+    swarm: DAMAGING_LOG,
+    install: () => replaced(StorageLossDetector.prototype, 'setInDoubt', () => () => {}),
+  },
   {
     name: 'damage-not-reported',
     about: 'A broker does not report disk damage to its replicas.',

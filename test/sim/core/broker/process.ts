@@ -246,6 +246,7 @@ export class BrokerProcess {
     return new ConsistencyChecks({
       self,
       clock: this.clock,
+      store: this.#host.store,
       exchangeMs: swarm.digestEveryMs,
       outvoted: (_group, sentence) => this.#host.fatal(new Error(sentence)),
       replicas: () => this.replicas.values(),
@@ -264,7 +265,7 @@ export class BrokerProcess {
         })
       },
       error: (message) => this.#context.failed(new Violation('deterministic-apply', message)),
-      fatal: (error) => this.#context.failed(error),
+      diverged: (_group, error) => this.#host.fatal(error),
     })
   }
 }

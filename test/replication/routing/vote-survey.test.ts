@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict'
+import type { TestContext } from 'node:test'
+import { TORN_WAIT_MS } from '../../../src/replication/routing/vote-survey.ts'
+import type { Doubt } from '../../../src/replication/storage/log-store.ts'
+import { raiseDoubt } from '../../../src/replication/storage/notes.ts'
+import type { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
+import { copyOf } from '../../support/test-broker.ts'
+import { withTopic } from '../with-topic.ts'
+
+const isSettled = (cluster: TestCluster) =>
+  cluster.until(() => assert.ok(cluster.brokers.every(({ node }) => node.store.doubt === undefined)))
+
+/** Only brokers 1 and 2 have the record 'confirmed', and the power has failed. With `isLost`, it was in the last write of broker 2. */
+async function afterPowerCut(t: TestContext, doubts: Readonly<Record<number, Doubt>>, isLost: boolean) {
+  const { cluster, topic } = await withTopic(t)
+  await cluster.kill(3)
+  await cluster.pass(3_000)
+  const before = copyOf(cluster.disk(2))
+  await cluster.finish(cluster.append(1, topic, 'confirmed'))
+  for (const id of [1, 2]) await cluster.kill(id)
+  if (isLost) cluster.putBack(2, before)
+  await cluster.disk(1).notes.remove('seen')
+  for (const [id, doubt] of Object.entries(doubts)) await raiseDoubt(cluster.disk(Number(id)).notes, doubt)
+  const continues = async () => {
+    await cluster.allReady()
+    await cluster.finish(cluster.append(3, topic, 'later'))
+    await cluster.pass(200)
+    assert.deepEqual(await cluster.finish(cluster.read(3, topic)), ['confirmed', 'later'])
+    await isSettled(cluster)
+  }
+  return { cluster, topic, continues }
+}
+
+test('a broker with a damaged last write abstains until the broker with the other copy is back', async (t) => {
+  const { cluster, topic, continues } = await afterPowerCut(t, { 2: 'damaged' }, true)
+  for (const id of [2, 3]) await cluster.open(id)
+  await cluster.pass(2 * TORN_WAIT_MS)
+  assert.throws(() => cluster.leaderOf(topic))
+  const condition = cluster
+    .broker(2)
+    .node.conditions.current()
+    .find(({ name }) => name === 'abstaining')
+  assert.match(condition?.message ?? '', /waits for broker 1 /)
+  await cluster.open(1)
+  await continues()
+})
+
+test('a broker in doubt elects no leader that lacks what another voter has reported', async (t) => {
+  const { cluster, topic, continues } = await afterPowerCut(t, { 2: 'damaged' }, true)
+  cluster.network.loses = (from, to, group) =>
+    group === topic.partitions[0]!.group && (from === 1 || to === 1)
+  for (const id of cluster.ids) await cluster.open(id)
+  await cluster.pass(TORN_WAIT_MS)
+  assert.throws(() => cluster.leaderOf(topic))
+  cluster.network.loses = () => false
+  await continues()
+})
+
+test('brokers that are all in doubt settle it among themselves', async (t) => {
+  const { cluster, continues } = await afterPowerCut(t, { 1: 'damaged', 2: 'damaged', 3: 'damaged' }, true)
+  for (const id of cluster.ids) await cluster.open(id)
+  await continues()
+})
+
+test('a torn write needs no operator, even if one broker never returns', async (t) => {
+  const { cluster, continues } = await afterPowerCut(t, { 2: 'torn', 3: 'torn' }, false)
+  for (const id of [2, 3]) await cluster.open(id)
+  await continues()
+})
+
+test('a leader that has counted a forgotten vote sends its entry again', async (t) => {
+  const { cluster, topic } = await withTopic(t)
+  const leader = cluster.leaderOf(topic)
+  const [forgetful, other] = cluster.others(leader) as [number, number]
+  await cluster.pass(500)
+  const before = copyOf(cluster.disk(forgetful))
+  await cluster.finish(cluster.append(leader, topic, 'confirmed'))
+  await cluster.kill(forgetful)
+  await raiseDoubt(before.notes, 'damaged')
+  cluster.putBack(forgetful, before)
+  await cluster.open(forgetful)
+  await isSettled(cluster)
+  await cluster.kill(other)
+  await cluster.finish(cluster.append(forgetful, topic, 'later'))
+  await cluster.pass(200)
+  assert.deepEqual(await cluster.finish(cluster.read(forgetful, topic)), ['confirmed', 'later'])
+})
