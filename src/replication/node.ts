@@ -138,23 +138,11 @@ export function buildNode<Meta extends Placements>(
   followLinks(router, heartbeats, logger)
   const reservations = new DiskReservations(store, clock, router.calls)
 
-  const consistencyChecks = new ConsistencyChecks({
-    ...environment,
-    self: brokerId,
-    replicas: () => registry.replicas(),
-    replica: (group) => registry.replica(group),
-    isAlive: (broker) => heartbeats.isAlive(broker),
-    send: (to, digest) => transport.sendDigest(to, digest),
-    error: (sentence) => logger.error({}, sentence),
-    diverged: (group, error, isOutvoted) => {
-      if (registry.partition(group) !== undefined) return hosting.stopDiverged(group, error, isOutvoted)
-      // A broker cannot work without its replica of the metadata.
-      if (isOutvoted) voteEligibility.abandon(error.message).catch(fatal)
-      else fatal(error)
-    },
-    outvoted: (group, sentence) => hosting.stopReplica(group, new Error(sentence)),
-  })
-  compareAtFirstContact(consistencyChecks, heartbeats, brokerId)
+  const consistencyChecks = buildChecks(
+    environment,
+    { ...shared, heartbeats, voteEligibility },
+    () => hosting,
+  )
   const replicaEvents = new EventEmitter<ReplicaEvents>()
   const host: ReplicaHost = {
     loop,
@@ -183,6 +171,38 @@ export function buildNode<Meta extends Placements>(
   const routing = { router, stoppedReplicas, reservations, voteSurvey }
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
   return { ...shared, ...parts, ...routing, self, wallMs, traffic: new Traffic() }
+}
+
+/** Creates the consistency checks, and connects them to the parts that stop a wrong replica. */
+function buildChecks(
+  environment: NodeEnvironment,
+  {
+    registry,
+    heartbeats,
+    voteEligibility,
+    fatal,
+  }: Pick<Node, 'registry' | 'heartbeats' | 'voteEligibility' | 'fatal'>,
+  hosting: () => Hosting,
+): ConsistencyChecks {
+  const { config, transport, logger } = environment
+  const consistencyChecks = new ConsistencyChecks({
+    ...environment,
+    self: config.brokerId,
+    replicas: () => registry.replicas(),
+    replica: (group) => registry.replica(group),
+    isAlive: (broker) => heartbeats.isAlive(broker),
+    send: (to, digest) => transport.sendDigest(to, digest),
+    error: (sentence) => logger.error({}, sentence),
+    diverged: (group, error, isOutvoted) => {
+      if (registry.partition(group) !== undefined) return hosting().stopDiverged(group, error, isOutvoted)
+      // A broker cannot work without its replica of the metadata.
+      if (isOutvoted) voteEligibility.abandon(error.message).catch(fatal)
+      else fatal(error)
+    },
+    outvoted: (group, sentence) => hosting().stopReplica(group, new Error(sentence)),
+  })
+  compareAtFirstContact(consistencyChecks, heartbeats, config.brokerId)
+  return consistencyChecks
 }
 
 /** Has the replicas compared as soon as the link to a peer's new process works in both directions. */

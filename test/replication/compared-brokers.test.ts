@@ -147,3 +147,9 @@ test('a broker whose metadata has diverged stops, and its store is fenced @long'
   await cluster.kill(1)
   await createTopic(cluster, 'later')
 })
+
+/** Unlike `cluster.topic`, this does not wait for a replica that is down. */
+function createTopic(cluster: TestCluster, name: string): Promise<unknown> {
+  const spec = { partitions: 1, replicationFactor: undefined, config: {} }
+  return cluster.finish(cluster.services(2).directory.create(name, spec))
+}

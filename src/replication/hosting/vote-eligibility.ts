@@ -7,7 +7,8 @@ import { hasShrunk, withStart, type NotedStarts } from '../../consensus/detector
 import type { StorageLossDetector } from '../../consensus/detector/storage-loss-detector.ts'
 import type { Conditions } from '../../base/observability/conditions.ts'
 import type { Heartbeats } from './heartbeats.ts'
-import type { Doubt, LogStore } from '../storage/log-store.ts'
+import type { LogStore } from '../storage/log-store.ts'
+import type { Doubt } from '../storage/notes.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 
 /** How often the durable LSNs that peers reported are saved. Unlike Paxos promises, they may be saved late. */
@@ -85,7 +86,7 @@ export class VoteEligibility {
     )
   }
 
-  /** Fences the store and stops the broker, so that the store serves nothing any more. */
+  /** Fences the store and stops the broker, so that the store no longer serves anything. */
   async abandon(reason: string): Promise<void> {
     const { heartbeats, fatal } = this.#options
     this.#reason = reason

@@ -35,7 +35,7 @@ interface Parts {
  */
 export class VoteSurvey {
   readonly #parts: Parts
-  /** Replies with null for a group whose votes the broker cannot vouch for. */
+  /** Replies with null for a group that does not run at the broker, or whose store is fenced. */
   readonly #call: Call<readonly GroupId[], readonly (VoteSummary | null)[]>
   #task: BackgroundTask | undefined
 

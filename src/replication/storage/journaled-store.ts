@@ -18,7 +18,6 @@ import { JournalWriter } from './journal/journal-writer.ts'
 import { recordKey } from './keys.ts'
 import type {
   AppliedState,
-  Doubt,
   JournalWrite,
   LogStore,
   RecoveredGroup,
@@ -28,7 +27,7 @@ import type {
   StoreUsage,
 } from './log-store.ts'
 import type { DiskSpace } from './folder.ts'
-import { readClean, readDoubt, writeClean, type Notes } from './notes.ts'
+import { readClean, readDoubt, writeClean, type Doubt, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
 import { StoreReader } from './read/store-reader.ts'
 import { recoverStore, type Recovered } from './recovery/recovery.ts'

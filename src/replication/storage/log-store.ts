@@ -3,7 +3,7 @@ import type { DamagedEntry, Entry, StateRecord } from '../../consensus/paxos/sta
 import type { BrokerId, GroupId, Slot, StoreId } from '../../base/ids.ts'
 import type { DiskSpace } from './folder.ts'
 import type { DerivedDatabase } from './key-value.ts'
-import type { Notes } from './notes.ts'
+import type { Doubt, Notes } from './notes.ts'
 
 /** Identifies the owner of a data folder. `clusterId` is empty until the broker joins a cluster. */
 export interface StoreIdentity {
@@ -12,12 +12,6 @@ export interface StoreIdentity {
   readonly clusterId: string
   readonly format: number
 }
-
-/**
- * Why a store cannot tell whether it has lost its last confirmed write. `torn`: the journal breaks off inside a write, as it does after
- * a crash. `damaged`: it ends with bytes that no ordinary crash leaves.
- */
-export type Doubt = 'torn' | 'damaged'
 
 /** One atomic persist of one group. */
 export interface JournalWrite {

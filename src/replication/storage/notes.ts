@@ -3,7 +3,6 @@ import { crc32 } from 'node:zlib'
 import { removeDurably, writeFileDurably } from '../../base/files.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
 import { exists, readText } from './folder.ts'
-import type { Doubt } from './log-store.ts'
 
 /**
  * Small files next to the journal (docs/explanation/protocol-disks.md#lost-writes):
@@ -97,6 +96,12 @@ export async function readClean(notes: Notes, store: string): Promise<number> {
   const { storeId, walSeq } = ((await notes.read('clean')) ?? {}) as Record<string, unknown>
   return storeId === store && typeof walSeq === 'number' ? walSeq : 0
 }
+
+/**
+ * Why a store cannot tell whether it has lost its last confirmed write. `torn`: the journal breaks off inside a write, as it does after
+ * a crash. `damaged`: it ends with bytes that no ordinary crash leaves.
+ */
+export type Doubt = 'torn' | 'damaged'
 
 /** Records that the journal's last write is unreadable. After a clean shutdown, the LSN in `clean` already tells whether it matters. */
 export async function raiseDoubt(notes: Notes, doubt: Doubt): Promise<void> {

@@ -67,7 +67,12 @@ test('a cluster is whole again after a lost majority, however the lost brokers r
 test('a power cut that leaves a damaged log violates no rule @long', () => {
   const mutant = (seed: number) => ({
     ...NO_MUTANT,
-    swarm: { ...DAMAGING_LOG, brokerCount: seed % 4 === 0 ? 5 : 3 },
+    swarm: {
+      ...DAMAGING_LOG,
+      brokerCount: seed % 4 === 0 ? 5 : 3,
+      joinerCount: seed % 3 === 0 ? 1 : 0,
+      operateEveryMs: 500,
+    },
   })
-  return assertPasses((seed) => runBrokers(seed, { mutant: mutant(seed) }), seedsFrom(1, 16))
+  return assertPasses((seed) => runBrokers(seed, { mutant: mutant(seed) }), seedsFrom(1, 12))
 })

@@ -58,7 +58,9 @@ export function onSurveyed(core: Core, answers: ReadonlyMap<BrokerId, VoteSummar
 
 /** The votes of this replica and of all other voters. Undefined if a voter has not answered, or knows a later configuration. */
 function allVotes(core: Core, answers: ReadonlyMap<BrokerId, VoteSummary>): VoteSummary[] | undefined {
-  const { number, voters } = core.configuration
+  const { voters } = core.configuration
+  // A learner keeps its placeholder, configuration 0, for as long as the voters are in their first one.
+  const number = Math.max(1, core.configuration.number)
   const votes = [summarizeVotes(core)]
   for (const { broker, store } of voters) {
     if (broker === core.self || core.storeStatus?.givenUp?.has(store) === true) continue

@@ -1,6 +1,6 @@
 import { crc32c, flippedBitOf } from '../../../base/codec/crc32c.ts'
 import { JOURNAL_TAG, tagOf } from '../keys.ts'
-import type { Doubt } from '../log-store.ts'
+import type { Doubt } from '../notes.ts'
 import { keysPutBy, maskChecksum, unmaskChecksum } from './level-encoding.ts'
 
 /*

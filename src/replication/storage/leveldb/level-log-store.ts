@@ -107,7 +107,7 @@ async function openFiles(
   }
 }
 
-/** Makes it safe for LevelDB to open the journal. What is known of a loss becomes durable before the file that shows it is replaced. */
+/** Makes it safe for LevelDB to open the journal. The evidence of a loss becomes durable before the file that shows it is replaced. */
 async function prepareJournal(
   folder: string,
   notes: NotesOnDisk,

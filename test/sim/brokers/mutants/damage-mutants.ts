@@ -35,10 +35,12 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
     about: 'LevelDB opens a damaged log, and drops the rest of its block.',
     swarm: DAMAGING_LOG,
     trustsLevelDb: true,
+    firstSeed: 2,
   },
   {
     name: 'votes-in-doubt',
     about: 'A store votes although its last write is unreadable.',
+    firstSeed: 6,
     swarm: DAMAGING_LOG,
     install: () => replaced(StorageLossDetector.prototype, 'setInDoubt', () => () => {}),
   },
