@@ -23,6 +23,9 @@ interface Env {
 
 export type App = Hono<Env>
 
+/** A late request with one of these methods could undo a later change, even if it is too routine for the audit log. */
+const REPLACING_METHODS = ['put', 'patch', 'delete']
+
 /** Builds the Hono app. Every endpoint runs the same chain: authorize, read the query and body, audit, validate, handle. */
 export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): App {
   const app = new Hono<Env>({
@@ -68,10 +71,17 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
     return steps.admit(env, params)?.then(next) ?? next()
   }
   const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
-  const common = [caller, input, ...(isChange(route) ? [audit(route)] : [])]
+  const common = [caller, input]
+  if (isChange(route) || REPLACING_METHODS.includes(route.method)) common.push(unlessAbandoned)
+  if (isChange(route)) common.push(audit(route))
   if ('handler' in endpoint)
     return [...common, validation(endpoint), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
   return [...common, ({ env }) => endpoint.serve(env).then(() => ALREADY_SENT)]
+}
+
+const unlessAbandoned: MiddlewareHandler<Env> = async ({ env }, next) => {
+  await env.rejectIfAbandoned()
+  await next()
 }
 
 /** Middleware that writes a successful change to the audit log. Failures are logged by `rejectRequest`. */

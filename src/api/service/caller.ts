@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { SynodError } from '../../base/errors.ts'
 import type { FairScheduler } from '../../base/pools/fair-scheduler.ts'
+import { SYSTEM_CLOCK, yieldTurn } from '../../base/time/clock.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
 import {
   ANONYMOUS,
@@ -265,6 +266,24 @@ export class Caller implements Arrival {
 
   checkConnected(): void {
     if (this.account.isEnded) throw new ClientGone('The client went away while its request waited.')
+  }
+
+  /**
+   * Call it before a change that could undo a later one. A client that gives up on a request closes its connection, and goes on elsewhere.
+   * The request may still arrive much later, from the network or from the buffers of a paused broker. Error: 'malformed-request'.
+   */
+  async rejectIfAbandoned(): Promise<void> {
+    // Node reads the end of a connection in the poll phase after that of its last data, and the first turn ends before that phase.
+    await yieldTurn(SYSTEM_CLOCK)
+    await yieldTurn(SYSTEM_CLOCK)
+    if (!this.account.hasInputEnded) return
+    throw new SynodError(
+      'malformed-request',
+      'The client closed its connection before the change began, so nothing was changed.',
+      {
+        hint: 'Keep both directions of the connection open until the response has arrived.',
+      },
+    )
   }
 
   #resolve(): void {

@@ -66,8 +66,15 @@ export function defineShardCalls(shards: Shards<TransactionCoordinator>, { metad
       await coordinator.confirm()
       const state = coordinator.machine.get(id)
       if (state === undefined) return undefined
-      const { timeoutMs, serial, unfinished } = state
-      return { ...summaryOf(state), timeoutMs, serial, participants: unfinished?.participants ?? [] }
+      const { timeoutMs, serial, unfinished, last, epoch } = state
+      const hasEndedInEpoch = last?.by?.epoch === epoch
+      return {
+        ...summaryOf(state),
+        timeoutMs,
+        serial,
+        hasEndedInEpoch,
+        participants: unfinished?.participants ?? [],
+      }
     }),
     list: define('list', 'read-only', async (coordinator, request: ListPart) => {
       await coordinator.confirm()

@@ -299,16 +299,22 @@ class KafkaClient {
     const stage = this.#stage
     const { stallRate, transactionMs, protocol } = stage.plan
     if (stage.chance(stallRate)) await sleep(stage.random.between(0, 2 * transactionMs))
-    // Protocol 1 cannot detect a late TxnOffsetCommit, nor a late EndTxn that is the first request of its connection.
+    // Protocol 1 cannot detect a late TxnOffsetCommit whose connection stays open.
     const mayBeLate =
       name === 'Produce' || name === 'EndTxn' || (name === 'TxnOffsetCommit' && protocol === 2)
-    if (mayBeLate && stage.mishap('late'))
+    if (mayBeLate && stage.mishap('late')) {
+      if (name === 'EndTxn' && protocol === 1 && stage.random.chance(0.5)) {
+        // After a change of coordinator, the late request is on a connection that has not seen its transaction.
+        this.#link.close()
+        await this.#link.call('ApiVersions', {}, 0)
+      }
       this.#link.abandon(
         name,
         request,
         version,
         stage.random.between(0, stage.random.pick([100, LATE_MS_MAX])),
       )
+    }
     for (; ; await sleep(50)) {
       if (this.#isDead || stage.signal.aborted) throw new GiveUp(0)
       const response: Decoded<Name, 'response'> | undefined = await this.#link.call(name, request, version)

@@ -33,6 +33,10 @@ const RUNNING_BYTES_MAX = 2 * 1024 * 1024
 const ELEMENT_BYTES = 256
 /** A request with more array elements than this gets its own event loop iteration for decoding. */
 const FEW_ELEMENTS = 256
+/** The APIs whose late requests could undo a later change. Sequence numbers and epochs protect the others. */
+const CHANGES: ReadonlySet<string> = new Set(
+  Object.keys(LAYOUTS).filter((name) => /^(?:Add|Create|Elect|End|Init|Join)|Alter|Commit|Delete/.test(name)),
+)
 const NOT_HTTP =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port is for Kafka clients. HTTP has another port.\n'
 /** The first two bytes of a TLS handshake. */
@@ -313,6 +317,7 @@ export class KafkaConnection implements KafkaClient {
     let response: Awaited<ReturnType<KafkaApi['handle']>>
     try {
       if (refusal !== undefined && api.isPublic !== true) throw await chargeFailure(this.#caller, refusal)
+      if (CHANGES.has(api.name)) await this.#caller.rejectIfAbandoned()
       response = await (REPORTS.has(api.name) ? this.#report(api, request, call) : api.handle(request, call))
     } catch (error) {
       response = api.reject(request, call.failure(error), call)

@@ -1,4 +1,5 @@
 import { hasCode } from '../../../base/errors.ts'
+import { sleep } from '../../../base/time/clock.ts'
 import type {
   ProducerEpoch,
   TransactionalProducer,
@@ -17,6 +18,10 @@ import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 const FENCED_FROM = { init: 4, others: 2 }
 /** From this version on, EndTxn bumps the producer's epoch (transaction protocol 2, KIP-890). */
 const END_RAISES_EPOCH_FROM = 5
+/** From this version on, all clients repeat an EndTxn after CONCURRENT_TRANSACTIONS. kafkajs, which sends version 1, never does. */
+const END_IS_REPEATED_FROM = 2
+/** How long a doubtful EndTxn of an older version waits for the end of its connection. It allows for a retransmission by TCP. */
+const DOUBTFUL_END_WAIT_MS = 500
 
 interface ProducerFields {
   readonly transactionalId: string
@@ -99,7 +104,11 @@ export const endTxn = kafkaApi('EndTxn', {
     const session = connection.state(ProducerSession)
     const protocol = version >= END_RAISES_EPOCH_FROM ? 2 : 1
     try {
-      return responseWith(await session.end(caller.ports.transactions, producer, request.committed, protocol))
+      return responseWith(
+        await session.end(caller.ports.transactions, producer, request.committed, protocol, () =>
+          ruleOutLateEnd(call),
+        ),
+      )
     } catch (error) {
       if (!hasCode(error, 'transaction-ended') || error.facts['isStale'] !== true)
         return coordinatorFailure(call, error)
@@ -111,3 +120,14 @@ export const endTxn = kafkaApi('EndTxn', {
   },
   reject: (_request, failure) => failure,
 })
+
+/** Throws unless the client still waits for this EndTxn. One that has given it up does not repeat it, and has closed the connection. */
+async function ruleOutLateEnd({ version, caller }: KafkaCall): Promise<void> {
+  if (version >= END_IS_REPEATED_FROM)
+    throw new KafkaError(
+      'CONCURRENT_TRANSACTIONS',
+      'The transaction began on another connection. Send the request again.',
+    )
+  await sleep(caller.options.timers, DOUBTFUL_END_WAIT_MS)
+  await caller.rejectIfAbandoned()
+}

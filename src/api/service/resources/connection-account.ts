@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 
 import type { SynodError } from '../../../base/errors.ts'
+import { socketOf } from '../../../base/listener/paced-socket.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
 import { turnOf, type Holder } from '../../../base/pools/holder.ts'
@@ -56,6 +57,11 @@ export class ConnectionAccount {
   /** The connection is closed or evicted, so work for it can stop. */
   get isEnded(): boolean {
     return this.#isEnded
+  }
+
+  /** The client has closed at least its own direction of the connection. */
+  get hasInputEnded(): boolean {
+    return this.#isEnded || socketOf(this.#socket).readableEnded || this.#socket.destroyed
   }
 
   get turn(): string {

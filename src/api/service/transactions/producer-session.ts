@@ -72,18 +72,26 @@ export class ProducerSession {
     this.#enlisted = undefined
   }
 
-  /** Commits or aborts the transaction. If this throws an error with `facts.isStale`, the connection must be closed. */
+  /**
+   * Commits or aborts the transaction. If this throws an error with `facts.isStale`, the connection must be closed. `ruleOutLate` is called
+   * if the request may be meant for an earlier transaction, and throws unless its client still waits. A retry on this connection skips it.
+   */
   async end(
     port: Transactions,
     producer: TransactionalProducer,
     isCommit: boolean,
     protocol: TransactionProtocol,
+    ruleOutLate: () => Promise<void>,
   ): Promise<ProducerEpoch> {
     if (protocol === 2) return port.end(producer, { isCommit, serial: undefined })
-    const { id, holder } = producer
+    const { id, epoch, holder } = producer
     // End the transaction last seen on this connection. If there was none, ask the coordinator for the producer's current one.
-    const serial = this.#serials.get(id) ?? (await port.describe(id, holder))?.serial ?? 0
+    const current = this.#serials.has(id) ? undefined : await port.describe(id, holder)
+    const serial = this.#serials.get(id) ?? current?.serial ?? 0
     this.#note(id, serial)
+    const isOpen =
+      current?.state === 'open' && current.producerId === producer.producerId && current.epoch === epoch
+    if (isOpen && current.hasEndedInEpoch) await ruleOutLate()
     return port.end(producer, { isCommit, serial })
   }
 

@@ -165,6 +165,8 @@ export interface TransactionStatus extends TransactionSummary {
   readonly timeoutMs: number
   /** The serial of the latest transaction, or 0. */
   readonly serial: number
+  /** The producer has already ended a transaction with its present epoch. */
+  readonly hasEndedInEpoch: boolean
   /** The participants that are partitions of existing topics. */
   readonly partitions: readonly TopicPartition[]
 }

@@ -37,6 +37,17 @@ test('a produce gets its result even if a rejected request and invalid HTTP foll
   assert.match(received(), /^HTTP\/1\.1 201 Created\r\n[^]*is ambiguous/)
 })
 
+test('a change whose client has closed the connection is not started @long', async (t) => {
+  const { api, port } = await openWithTopic(t)
+  for (const path of ['/v1/topics/t', '/v1/topics/t/schedules/reminder']) {
+    const late = await rawConnection(t, port)
+    late.socket.end(`DELETE ${path} HTTP/1.1\r\nHost: x\r\n\r\n`)
+    await late.closed
+    assert.match(late.received(), /^HTTP\/1\.1 400 .*nothing was changed/s)
+  }
+  await api.get('/v1/topics/t').expect(200)
+})
+
 test('a half-closed client gets its response, but long polls end @long', async (t) => {
   const { ports, port, url, topic } = await openWithTopic(t)
   let store: () => void = () => undefined
@@ -103,10 +114,9 @@ test('a running request with a broken body is never reported as having no effect
   const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
   const remover = await answerTo(t, port, `DELETE /v1/topics/t HTTP/1.1${broken}`)
   assert.doesNotMatch(remover, /"sideEffects":"none"/)
-  await eventually(async () => assert.equal(await ports.topics.find('t'), undefined))
   // A request whose body is still being buffered has had no effect, so it gets a problem.
-  await ports.topics.add('t')
-  const producer = await answerTo(t, port, `POST /v1/topics/t/records HTTP/1.1${broken}`)
+  await ports.topics.add('u')
+  const producer = await answerTo(t, port, `POST /v1/topics/u/records HTTP/1.1${broken}`)
   assert.match(producer, /^HTTP\/1\.1 400 [^]*"sideEffects":"none"/)
   assert.equal(ports.log.appends.length, 0)
 })

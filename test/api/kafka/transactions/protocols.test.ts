@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
-import { ConnectionClosed } from '../support/wire-client.ts'
+import { ConnectionClosed, frameOf } from '../support/wire-client.ts'
 import { expectCommitted, WireProducer, type TestTopic } from '../support/wire-producer.ts'
 import { cluster } from './cluster.ts'
 import { test } from '../../../support/runner/tiers.ts'
@@ -104,6 +104,52 @@ test('protocol 1: a late EndTxn loses its connection, and does not end the next 
   assert.equal(await live.end(false), 0)
   await produceTo(live.client, topic, recordBatch(['c']))
   await expectCommitted(live.client, topic, ['a', 'c'])
+})
+
+test('protocol 1: an EndTxn on a new connection ends a later transaction only if its client still waits @long', async () => {
+  const topic = await cluster.topic('moved')
+  const live = await WireProducer.start(await cluster.connect(), 'moved', 1)
+  const commit = { ...live.fields, committed: true }
+  const write = async (value: string) => {
+    await live.add(['moved', 0])
+    assert.equal(await live.send(topic, value), 0)
+  }
+  await write('first')
+  assert.equal(await live.end(true), 0)
+
+  await write('aborted')
+  const [open, closed] = [await cluster.connect(1), await cluster.connect(2)]
+  assert.equal((await open.call('EndTxn', commit, 4)).errorCode, KAFKA_ERROR.CONCURRENT_TRANSACTIONS)
+  closed.socket.end(frameOf('EndTxn', commit, 1))
+  await closed.closed
+  assert.equal(await live.end(false), 0)
+
+  await write('repeated')
+  const moved = new WireProducer(await cluster.connect(1), live.fields, 1)
+  assert.deepEqual([await moved.end(true), await moved.end(true)], [KAFKA_ERROR.CONCURRENT_TRANSACTIONS, 0])
+  await write('like kafkajs')
+  assert.equal((await (await cluster.connect(2)).call('EndTxn', commit, 1)).errorCode, 0)
+  await expectCommitted(live.client, topic, ['first', 'repeated', 'like kafkajs'])
+})
+
+test('changes whose client has closed the connection undo nothing @long', async () => {
+  const topic = await cluster.topic('given-up')
+  const live = await WireProducer.start(await cluster.connect(), 'given-up', 1)
+  const fields = { ...live.fields, groupId: 'given-up' }
+  const older = { ...fields, topics: [{ name: topic.name, partitions: [{ committedOffset: 3 }] }] }
+  const abandon = async (frame: Buffer) => {
+    const client = await cluster.connect(1)
+    client.socket.end(frame)
+    await client.closed
+  }
+  await live.client.call('AddOffsetsToTxn', fields)
+  assert.equal(await live.commitOffset('given-up', topic, 7), 0)
+  await abandon(frameOf('TxnOffsetCommit', older, 3))
+  await abandon(frameOf('InitProducerId', { transactionalId: 'given-up', transactionTimeoutMs: 1_000 }))
+  assert.equal(await live.end(true), 0)
+  await abandon(frameOf('OffsetCommit', older, 8))
+  await abandon(frameOf('DeleteTopics', { topicNames: [topic.name] }, 5))
+  await eventually(async () => assert.deepEqual(await offsetOf('given-up', topic), [0, 7]))
 })
 
 for (const protocol of [1, 2] as const)

@@ -94,12 +94,21 @@ const MUTANTS: readonly WorkloadMutant[] = [
     about: 'The end of a transaction of protocol 1 is not bound to its connection.',
     plan: { protocol: 1, mishapRate: 0.15, abortRate: 0.4 },
     install: wrapping(ProducerSession, 'end', (end, self) => {
-      return (...given) => {
+      return (port, producer, isCommit, protocol) => {
+        const given = [port, producer, isCommit, protocol, async () => {}] as const
         if (UNBOUND.has(self)) return end(...given)
         const fresh = new ProducerSession()
         UNBOUND.add(fresh)
         return fresh.end(...given)
       }
+    }),
+  },
+  {
+    name: 'first-end-is-trusted',
+    about: 'An EndTxn of protocol 1 that is the first request of its connection ends whatever is open.',
+    plan: { protocol: 1, mishapRate: 0.15, abortRate: 0.4 },
+    install: wrapping(ProducerSession, 'end', (end) => (port, producer, isCommit, protocol) => {
+      return end(port, producer, isCommit, protocol, async () => {})
     }),
   },
   {
