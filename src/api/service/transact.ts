@@ -1,5 +1,6 @@
 import { invalidField, hasCode, isChangeableRefusal, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
+import { survivingEnd, termAt } from '../../base/terms.ts'
 import type { GroupRef, TransactionAck } from '../../services/groups/port/groups.ts'
 import { requireWritableTopic } from '../../services/log/port/log.ts'
 import type { TransactionRef } from '../../services/log/port/transaction.ts'
@@ -14,6 +15,7 @@ import { consumeNeed, findGroupRef, type GroupAddress } from './groups/lookup.ts
 import { idempotencyScope } from './produce/key-producers.ts'
 import { checkRecord, planAppend, type AppendPlan, type PlacedDraft } from './produce/plan.ts'
 import { appendParts, type GrowingWrite, type RecordReceipt } from './produce/write.ts'
+import { withLatestTerms } from './read/history.ts'
 import { findOrCreateTopic } from './topics.ts'
 
 const { singleParticipants: PARTICIPANTS_MAX } = TRANSACTION_LIMITS
@@ -58,7 +60,7 @@ interface Prepared {
 
 /** A compact form of the receipts, which the coordinator stores to answer a retry. A thousand full receipts would not fit. */
 interface StoredReceipts {
-  readonly parts: (readonly [partition: number, baseOffset: number, appendedAtMs: number])[]
+  readonly parts: (readonly [partition: number, baseOffset: number, appendedAtMs: number, term: string])[]
   /** For each record, the index in `parts` of the batch that stored it. */
   readonly partOf: number[]
 }
@@ -83,6 +85,7 @@ export async function transact(
     const request = parse({ grow })
     const { records } = request
     const { stored, isReplay } = await run(caller, request)
+    if (isReplay) await requireSurvivors(caller, records, stored)
     return { records, receipts: receiptsOf(records, stored, isReplay), isReplay }
   } finally {
     for (const leave of leaves) leave()
@@ -173,12 +176,13 @@ async function write(
     plans.map(({ plan }) => appendParts(caller, { ...plan, options: { ...plan.options, transaction } })),
   )
   const stored: StoredReceipts = { parts: [], partOf: [] }
-  for (const [at, { indexes }] of plans.entries())
+  for (const [at, { plan, indexes }] of plans.entries())
     for (const outcome of outcomes[at]!) {
       if (outcome.receipt === undefined) throw outcome.error
       const { part, receipt } = outcome
       for (const position of part.positions) stored.partOf[indexes[position]!] = stored.parts.length
-      stored.parts.push([part.partition, receipt.baseOffset!, receipt.appendedAtMs])
+      const term = termAt(withLatestTerms(caller, plan.topic), part.partition, receipt.baseOffset!)
+      stored.parts.push([part.partition, receipt.baseOffset!, receipt.appendedAtMs, term])
     }
   return stored
 }
@@ -203,6 +207,40 @@ function throwAborted(cause: unknown): never {
       hint: 'Send the whole transaction again.',
       cause,
     },
+  )
+}
+
+/**
+ * Refuses to repeat receipts whose offsets now belong to other records, because a topic was created again, restored or recovered. The
+ * transaction cannot simply run again, as its other topics may still have their records. Errors: 'idempotency-key-reused', 'replica-behind'.
+ */
+async function requireSurvivors(
+  caller: Caller,
+  records: readonly TopicDraft[],
+  stored: StoredReceipts,
+): Promise<void> {
+  const { topics } = caller.ports
+  const receipts = receiptsOf(records, stored, true)
+  const isLost = ({ topic: name }: TopicDraft, index: number): boolean => {
+    const topic = topics.known(name)
+    const [partition, , , term] = stored.parts[stored.partOf[index]!]!
+    return topic !== undefined && receipts[index]!.offset! >= (survivingEnd(topic, term, partition) ?? 0)
+  }
+  // The first attempt may have run at a broker with newer metadata.
+  if (records.some(isLost)) await topics.catchUp()
+  const name = records.find(isLost)?.topic
+  if (name === undefined) return
+  const facts = { sideEffects: 'possible' }
+  if (topics.known(name)!.config.origin !== null)
+    throw new SynodError('replica-behind', `Topic '${name}' is still being restored.`, {
+      hint: 'Send the transaction again when the restore has ended.',
+      retryAfterMs: 1_000,
+      facts,
+    })
+  throw new SynodError(
+    'idempotency-key-reused',
+    `A transaction with this key was committed, but topic '${name}' has since lost its records in a deletion, a restore or a recovery.`,
+    { hint: 'Send the lost records with a new Idempotency-Key. Other topics may still have theirs.', facts },
   )
 }
 

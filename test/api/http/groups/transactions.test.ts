@@ -65,6 +65,21 @@ test('POST /v1/transactions @long', async (suite) => {
     },
   )
 
+  await suite.test('a retry gets no receipt for a record that its topic has lost', async (t) => {
+    const { api, run, both, read, a, b } = await scene(t)
+    const send = () => run({ records: both('one') }, 'lost')
+    const openTerm = (start: number) => shared.topics.openTerm(shared.topics.known(b)!, [start], BY_OPERATOR)
+    await send().expect(201)
+    await openTerm(1)
+    await send().expect(200)
+    await openTerm(0)
+    await send().expect(problem('idempotency-key-reused'))
+    await api.delete(`/v1/topics/${b}`).expect(204)
+    await shared.topics.add(b)
+    await send().expect(problem('idempotency-key-reused'))
+    assert.deepEqual([await read(a), await read(b)], [['0 one'], []])
+  })
+
   await suite.test('a commit leaves no gap', async (t) => {
     const { run, both, read, a } = await scene(t)
     for (const text of ['one', 'two']) await run({ records: both(text) }).expect(201)
