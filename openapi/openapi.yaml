@@ -7912,6 +7912,7 @@ paths:
         - etag-mismatch
         - topic-not-found
         - too-many-partitions
+        - too-many-groups
         - upgrade-unfinished
         - invalid-config
         - not-enough-brokers
@@ -8026,6 +8027,7 @@ paths:
         - unsupported-media-type
         - etag-mismatch
         - too-many-partitions
+        - too-many-groups
         - upgrade-unfinished
         - invalid-config
         - not-enough-brokers

@@ -356,7 +356,8 @@ export const ERRORS = {
   }),
   'too-many-groups': permanent({
     title: 'There are too many consumer groups',
-    cause: 'A topic has at most 1,000 groups, and a shard at most 10,000. Groups never expire.',
+    cause:
+      'A topic has at most 1,000 groups, and a shard at most 10,000 with 200,000 positions. Groups never expire.',
     hint: 'Delete the groups that you no longer use. Readers that share no work need no group.',
   }),
   'too-many-members': permanent({

@@ -12,6 +12,7 @@ import { compactsMore, topicSettings } from '../../base/topic-settings.ts'
 import {
   AUDIT_TOPIC,
   fixedTopicProblem,
+  PARTITIONS_PER_TOPIC_MAX,
   replicationFactorOf,
   TOPIC_NAME,
   TOPIC_NAME_HINT,
@@ -278,7 +279,7 @@ interface ChangeOptions {
 
 /**
  * Changes a topic, for all protocols. A function derives the change from the current topic, or returns undefined if there is none. It runs
- * again if another request changes the topic first. Errors include 'invalid-config', 'overloaded', and with `ifRevision` 'etag-mismatch'.
+ * again if another request changes the topic first. Errors include 'invalid-config', 'too-many-groups', 'overloaded', and with `ifRevision` 'etag-mismatch'.
  */
 export async function changeTopic(
   caller: Caller,
@@ -286,15 +287,23 @@ export async function changeTopic(
   wanted: TopicChange | ((topic: Topic) => TopicChange | undefined),
   { ifRevision, found, isDryRun = false, isOneOfMany = false }: ChangeOptions,
 ): Promise<Topic> {
-  const { topics } = caller.ports
+  const { topics, groups } = caller.ports
   const by = authorOf(caller.principal)
   const alter = async (change: TopicChange, revision: number | undefined): Promise<Topic> => {
     await checkNewSchema(caller, change.config)
-    if (isDryRun) return topics.checkAlter(name, change, by).then(() => found ?? findTopic(caller, name))
-    const topic = await topics.alter(name, change, revision, by)
+    const run = () =>
+      isDryRun
+        ? topics.checkAlter(name, change, by).then(() => found ?? findTopic(caller, name))
+        : topics.alter(name, change, revision, by)
+    const { partitions = 0 } = change
+    // The controller refuses an impossible number of partitions, with a better message.
+    const mayGrow = partitions > 0 && partitions <= PARTITIONS_PER_TOPIC_MAX
+    const topic = await (mayGrow
+      ? groups.withRoom(await findTopic(caller, name), partitions, caller.meter.holder, run)
+      : run())
     // Wait until the other brokers know the change. Until then, they would send a key to its former partition, accept values that a new
     // schema forbids, or refuse the records of a reopened topic.
-    if (!isOneOfMany) await topics.propagate()
+    if (!isDryRun && !isOneOfMany) await topics.propagate()
     return topic
   }
   for (let attempt = 1, known = found; attempt <= CHANGE_ATTEMPTS_MAX; attempt++, known = undefined)

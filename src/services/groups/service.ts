@@ -28,6 +28,7 @@ import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
 import { ShardRouter } from './shard-router.ts'
+import { growthGuard } from './topic-growth.ts'
 import { transactionAcks } from './transaction-acks.ts'
 
 interface Given {
@@ -90,6 +91,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const groups = Object.assign(new Administration(shards, host), {
       ...transactionAcks(shards),
       enterTerm: (topic: History) => rewindGroups([{ topicId: topic.id, term: latestTerm(topic) }]),
+      withRoom: growthGuard(shards, node.newId),
       list: groupLister(shards),
       fetch: deliveries.fetch.bind(deliveries),
       settle: deliveries.settle.bind(deliveries),

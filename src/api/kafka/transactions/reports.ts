@@ -21,8 +21,8 @@ const STATE_NAMES: Record<TransactionSummary['state'], string> = {
 }
 /** The transaction states that a ListTransactions filter may name, including two of Kafka's that Synod never reports. */
 const KNOWN_STATES = new Set([...Object.values(STATE_NAMES), 'Dead', 'PrepareEpochFence'])
-/** The maximum number of transactions in one response. */
-const LISTED_MAX = 20_000
+/** The estimated memory of a listed transaction, without its id. */
+const LISTED_BYTES = 80
 /** The most regex steps for matching one page of transactional ids, which has about 2,000 of them. */
 const PATTERN_STEPS_MAX = 2 ** 22
 
@@ -69,15 +69,19 @@ export const listTransactions = kafkaApi('ListTransactions', {
       ({ leader, replicas }) => nodes.for(leader, replicas) === nodes.self,
       caller.meter.holder,
     )
-    for await (const part of parts) {
-      await caller.spend({ items: part.length })
-      for (const { id, producerId, state } of select(part))
-        transactionStates.push({ transactionalId: id, producerId, transactionState: STATE_NAMES[state] })
-      if (transactionStates.length > LISTED_MAX)
-        throw new KafkaError(
-          'POLICY_VIOLATION',
-          `More than ${LISTED_MAX} transactional ids match. Add a filter.`,
-        )
+    // The protocol has no pages, so only the pool bounds the list.
+    const claim = caller.account.claim('responses')
+    try {
+      for await (const part of parts) {
+        await caller.spend({ items: part.length })
+        const selected = select(part)
+        if (!claim.take(selected.reduce((bytes, { id }) => bytes + LISTED_BYTES + id.length, 0)))
+          throw claim.pool.overloaded()
+        for (const { id, producerId, state } of selected)
+          transactionStates.push({ transactionalId: id, producerId, transactionState: STATE_NAMES[state] })
+      }
+    } finally {
+      claim.release()
     }
     const unknownStateFilters = request.stateFilters.filter((name) => !KNOWN_STATES.has(name))
     return { unknownStateFilters, transactionStates }

@@ -197,7 +197,7 @@ export class ConsumerGroupAdmin {
 
   #checkLimits({ topicId, name, partitions }: CreateCommand): ShardRefusal | undefined {
     const { groups, topics, totals } = this.#state
-    const { groupsPerTopic, groupsPerShard, partitionsPerShard } = GROUP_LIMITS
+    const { groupsPerTopic, groupsPerShard, partitionsPerShard, partitionsOfSmallGroup } = GROUP_LIMITS
     const refuse = (limit: string): ShardRefusal => ({
       error: 'too-many-groups',
       detail: `Group '${name}' cannot be created, because its shard holds at most ${limit}.`,
@@ -205,7 +205,8 @@ export class ConsumerGroupAdmin {
     if ((topics.get(topicId)?.size ?? 0) >= groupsPerTopic)
       return refuse(`${groupsPerTopic} groups of one topic`)
     if (groups.size >= groupsPerShard) return refuse(`${groupsPerShard} groups`)
-    if (totals.partitions + partitions > partitionsPerShard) return refuse(`${partitionsPerShard} positions`)
+    if (partitions > partitionsOfSmallGroup && totals.partitions + partitions > partitionsPerShard)
+      return refuse(`${partitionsPerShard} positions`)
     return undefined
   }
 }

@@ -56,6 +56,8 @@ export interface ConsumerGroups {
    * results. No position moves, so the groups must already have been rolled back together with the topic.
    */
   enterTerm(topic: Topic): Promise<void>
+  /** Runs `grow` while the topic's groups have room for `partitions` in all. Error: 'too-many-groups', and then `grow` has not run. */
+  withRoom(topic: Topic, partitions: number, holder: Holder, grow: () => Promise<Topic>): Promise<Topic>
   find(group: GroupRef): Promise<GroupInfo | undefined>
   /** The group at one moment, for a backup. Error: 'upgrade-unfinished'. */
   copyOf(group: GroupRef): Promise<GroupCopy>

@@ -161,10 +161,11 @@ export const GROUP_LIMITS = {
   /** This limit applies in each shard, so that one topic cannot fill it. */
   groupsPerTopic: 1_000,
   groupsPerShard: 10_000,
-  /** The most partitions that all groups of a shard may have in total. It is checked when a group is created. */
+  /** The most partitions that all groups of a shard may have in total. It is checked before a group is created or a topic grows. */
   partitionsPerShard: 200_000,
-  /** The limit on a shard's total partitions when topics grow. Above it, a group grows only up to `partitionsOfSmallGroup`. */
+  /** Groups follow their topics up to this total. The margin is for groups that were created while their topic grew. */
   grownPartitionsPerShard: 400_000,
+  /** A group with no more partitions is exempt from both totals, so that wide topics cannot crowd it out. */
   partitionsOfSmallGroup: 20,
   membersPerGroup: 1_000,
   membersPerShard: 100_000,

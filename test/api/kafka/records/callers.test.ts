@@ -35,6 +35,7 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
   const created = await ports.topics.add('orders', partitions)
   let secured: Promise<unknown> | undefined
   return {
+    ports,
     log: ports.log,
     pools: http.service.pools,
     admission: http.service.admission,
@@ -249,4 +250,19 @@ test('a producer that a partition does not know goes on when it repeats its olde
     assert.deepEqual(await send(2, 0, 1), [again, again])
   }
   assert.deepEqual(await send(2, 0, 1), [3, 4])
+})
+
+test('only the pool of responses bounds the list of transactional ids @long', async (t) => {
+  const { ports, pools, connect } = await open(t, 1, { responseBytesMax: 4 * 1024 * 1024 })
+  const client = await connect()
+  const listed = { id: 'sink', owner: { id: 'anonymous' }, producerId: 1, epoch: 0, state: 'empty' }
+  const list = async (thousands: number) => {
+    ports.transactions.list = async function* () {
+      for (let part = 0; part < thousands; part++) yield Array(1_000).fill(listed)
+    }
+    const { errorCode, transactionStates } = await client.call('ListTransactions', {})
+    return [errorCode === 0, transactionStates.length, pools.responses.used]
+  }
+  assert.deepEqual(await list(25), [true, 25_000, 0])
+  assert.deepEqual(await list(100), [false, 0, 0])
 })

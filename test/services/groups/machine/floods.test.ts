@@ -40,6 +40,8 @@ test('groups of wide topics are bounded by their positions @long', () => {
   const machine = new ShardMachine()
   flood(machine, 300, (index) => createCommand(`g${index}`, { partitions: 1_000 }))
   assert.equal(machine.groups().length * 1_000, GROUP_LIMITS.partitionsPerShard)
+  flood(machine, 1, () => createCommand('small', { partitions: GROUP_LIMITS.partitionsOfSmallGroup }))
+  assert.equal(machine.groups().at(-1)!.name, 'small')
 })
 
 test('positions stay bounded when topics grow, and a small group can still follow its topic @long', () => {
