@@ -2,6 +2,7 @@
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
 import { durableFiles } from './durable-files.mjs'
+import { clusterTime } from './cluster-time.mjs'
 import { BANNED_NAMES, BANNED_PACKAGES, CLIENT, ONLY, ORDER } from './layers.mjs'
 import { publicInterfaces } from './public-interfaces.mjs'
 import { suggestedCommands } from './suggested-commands.mjs'
@@ -70,6 +71,7 @@ export default {
   meta: { name: 'synod' },
   rules: {
     'durable-files': durableFiles,
+    'cluster-time': clusterTime,
     layers: { create },
     'public-interfaces': publicInterfaces,
     'suggested-commands': suggestedCommands,

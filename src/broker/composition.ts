@@ -128,6 +128,8 @@ export class Composition {
       get clusterId() {
         return store.identity.clusterId
       },
+      wallMs: this.node.wallMs,
+      timeBounds: () => this.node.time.agreed(),
       health: () => this.#health(),
       gatherHealth: () => (this.#control === undefined ? refuse() : reports.gather()),
       name: () => undefined,

@@ -142,6 +142,11 @@ export class Caller implements Arrival {
     return this.service.options
   }
 
+  /** The cluster's time, in epoch milliseconds. */
+  wallMs(): number {
+    return this.service.ports.cluster.wallMs()
+  }
+
   /** Health probes are scheduled separately from other requests of the same address, because a proxy sends both. */
   get isProbe(): boolean {
     return false

@@ -22,12 +22,12 @@ export function parseTimestamp(text: string): number | undefined {
 }
 
 /**
- * Parses a point in a log's history to epoch milliseconds: an RFC 3339 time, or an age such as `2h`. A bare `0` is an offset, and no age.
- * The result is rounded up, so that "at or after" never includes an earlier record.
+ * Parses a point in a log's history to epoch milliseconds: an RFC 3339 time, or an age such as `2h`, counted back from `nowMs`.
+ * A bare `0` is an offset, and no age. The result is rounded up, so that "at or after" never includes an earlier record.
  */
-export function parsePastTime(text: string): number | undefined {
+export function parsePastTime(text: string, nowMs: number): number | undefined {
   const ageMs = text === '0' ? undefined : parseDuration(text)
-  if (ageMs !== undefined) return Math.max(0, Date.now() - ageMs)
+  if (ageMs !== undefined) return Math.max(0, nowMs - ageMs)
   const timeMs = parseTimestamp(text)
   return timeMs !== undefined && /\.\d{3}0*[1-9]/.test(text) ? timeMs + 1 : timeMs
 }

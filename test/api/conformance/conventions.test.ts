@@ -142,13 +142,9 @@ test('settings take the units that their names promise', () => {
   assert.throws(() => setting('aMs=1y'), /aMs takes a duration/)
 })
 
-test('an age counts back from now, and a bare number is no time', (t) => {
-  t.mock.method(Date, 'now', () => 10_000_000)
-  assert.deepEqual(['2h', '0s', '9d', '0', '17'].map(parsePastTime), [
-    2_800_000,
-    10_000_000,
-    0,
-    undefined,
-    undefined,
-  ])
+test('an age counts back from now, and a bare number is no time', () => {
+  assert.deepEqual(
+    ['2h', '0s', '9d', '0', '17'].map((text) => parsePastTime(text, 10_000_000)),
+    [2_800_000, 10_000_000, 0, undefined, undefined],
+  )
 })

@@ -30,7 +30,7 @@ export const TOPICS_FEED: FeedDefinition = {
     if (pattern === undefined)
       throw invalidField('The feed `topics` needs a `pattern`.', 'Add one, such as "pattern":"orders-*".')
     for await (const topics of followPattern(caller, pattern, signal)) {
-      const event = { type: 'topics', time: timeText(Date.now()), topics }
+      const event = { type: 'topics', time: timeText(caller.wallMs()), topics }
       yield { events: [event] }
     }
   },

@@ -48,8 +48,7 @@ function timeParameter(description: string, example: string) {
   return z
     .string()
     .max(40)
-    .transform(parsePastTime)
-    .refine((timeMs) => timeMs !== undefined, `expected ${A_PAST_TIME}`)
+    .refine((text) => parsePastTime(text, 0) !== undefined, `expected ${A_PAST_TIME}`)
     .optional()
     .openapi({ description, format: 'date-time', example })
 }
@@ -147,7 +146,11 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       problems: [...TOPIC_MISSING, 'partition-not-found', 'no-leader', 'no-quorum'],
     },
     handle: async (c) => {
-      const { from, to, buckets = BUCKETS.default, partition } = c.req.valid('query')
+      const { buckets = BUCKETS.default, partition, ...range } = c.req.valid('query')
+      const nowMs = c.env.wallMs()
+      const [from, to] = [range.from, range.to].map((text) =>
+        text === undefined ? undefined : parsePastTime(text, nowMs),
+      )
       if (from !== undefined && to !== undefined && from > to)
         throw new SynodError(
           'invalid-parameter',

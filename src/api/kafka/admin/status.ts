@@ -44,8 +44,10 @@ const describeQuorum = kafkaApi('DescribeQuorum', {
       leaderId: answeredBy,
       leaderEpoch: Number(ballot.split('.')[1]),
       highWatermark: chosen + 1,
-      currentVoters: replicas.filter(isVoter).map(replicaState),
-      observers: replicas.filter((replica) => !isVoter(replica)).map(replicaState),
+      currentVoters: replicas.filter(isVoter).map((each) => replicaState(each, call.caller.wallMs())),
+      observers: replicas
+        .filter((replica) => !isVoter(replica))
+        .map((each) => replicaState(each, call.caller.wallMs())),
     }
     const nodes = new KafkaNodes(call).all.map(({ nodeId, host, port }) => ({
       nodeId,
@@ -56,8 +58,8 @@ const describeQuorum = kafkaApi('DescribeQuorum', {
   reject: (_request, failure) => failure,
 })
 
-function replicaState({ broker, acceptedSlot, lagMs, state }: VoterProgress) {
-  const atMs = state === 'unreachable' ? -1 : Math.round(Date.now() - lagMs)
+function replicaState({ broker, acceptedSlot, lagMs, state }: VoterProgress, nowMs: number) {
+  const atMs = state === 'unreachable' ? -1 : Math.round(nowMs - lagMs)
   return {
     replicaId: broker,
     logEndOffset: acceptedSlot + 1,

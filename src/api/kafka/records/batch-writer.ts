@@ -56,9 +56,8 @@ function cached(parts: readonly Buffer[]): { parts: readonly Buffer[] | undefine
  * Builds a dummy commit marker at `lastOffset`, the end of an offset gap, because a Kafka consumer advances only past batches that it
  * receives. Every client skips the marker, and no real producer gets its producer id 0.
  */
-export function gapFiller(lastOffset: number): Buffer {
+export function gapFiller(lastOffset: number, nowMs: number): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(BATCH_AT.records), COMMIT_RECORD])
-  const nowMs = Date.now()
   const attributes = BATCH_ATTRIBUTE.transactional | BATCH_ATTRIBUTE.control
   const offsets = { baseOffset: lastOffset, lastOffset, recordCount: 1 }
   return sealed(bytes, { attributes, ...offsets, baseTimestampMs: nowMs, maxTimestampMs: nowMs })

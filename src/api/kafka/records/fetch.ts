@@ -86,7 +86,7 @@ function fetched(call: KafkaCall, result: PollResult, isUncommitted: boolean) {
     logStartOffset: bounds.logStart,
     // The list is always empty, because the log already filters out aborted records.
     abortedTransactions: isUncommitted ? null : [],
-    records: nextOffset > recordsEnd ? [...parts, gapFiller(nextOffset - 1)] : parts,
+    records: nextOffset > recordsEnd ? [...parts, gapFiller(nextOffset - 1, call.caller.wallMs())] : parts,
   }
 }
 

@@ -109,7 +109,8 @@ async function start(
   await loadCodec(codec)
   const unpack = () => readBatchRecords(sent, usesAppendTime)
   const isCompressed = codec !== 0
-  const check = (records: RecordSpans) => refusal ?? brokenRuleOf(records, rules, isCompressed)
+  const check = (records: RecordSpans) =>
+    refusal ?? brokenRuleOf(records, rules, isCompressed, call.caller.ports.cluster)
   const batch = await admit({ topic, partition, byteCount, isCompressed, check, unpack })
   const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq, mayResume)
   const outcome = batch

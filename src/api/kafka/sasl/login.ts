@@ -76,7 +76,9 @@ const saslAuthenticate = kafkaApi('SaslAuthenticate', {
     const authBytes = await login.answer(request.authBytes, call)
     const { expiresAtMs } = call.caller.principal
     const isEndless = expiresAtMs === undefined || login.next !== undefined
-    const sessionLifetimeMs = isEndless ? 0 : Math.min(SESSION_MS_MAX, Math.max(1, expiresAtMs - Date.now()))
+    const sessionLifetimeMs = isEndless
+      ? 0
+      : Math.min(SESSION_MS_MAX, Math.max(1, expiresAtMs - call.caller.wallMs()))
     return { errorMessage: null, authBytes, sessionLifetimeMs }
   },
   reject(_request, failure, { connection }) {

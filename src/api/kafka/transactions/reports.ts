@@ -92,7 +92,7 @@ export const listTransactions = kafkaApi('ListTransactions', {
 function selectorOf(request: Request<'ListTransactions'>, { caller }: KafkaCall) {
   const { durationFilter, transactionalIdPattern: pattern } = request
   const [states, producerIds] = [new Set(request.stateFilters), new Set(request.producerIdFilters)]
-  const startedBeforeMs = Date.now() - durationFilter
+  const startedBeforeMs = caller.wallMs() - durationFilter
   const matches = pattern ? withRegexErrors(() => compileNameRegex(pattern)) : () => true
   return (part: readonly TransactionSummary[]) => {
     const steps = new FilterSteps(PATTERN_STEPS_MAX)

@@ -73,7 +73,7 @@ export async function seekShareQueue(
     return auditSuccess(caller, groupChange('seekGroup', topic.name, name, { positions: seek }))
   }
   const { settings } = await kafkaConsumers.lookUp(ref)
-  const defaults = await resolvePositions(caller, topic, shareQueueStart(settings, Date.now()))
+  const defaults = await resolvePositions(caller, topic, shareQueueStart(settings, caller.wallMs()))
   // If a partition is listed more than once, its last position wins.
   await groups.create(ref, {
     mode: 'queue',

@@ -99,7 +99,7 @@ export async function createShareQueue(
 ): Promise<void> {
   const ref = kafkaGroupRef(caller, group)
   const settings = known ?? (await caller.ports.kafkaConsumers.lookUp(ref)).settings
-  const from = shareQueueStart(settings, Date.now())
+  const from = shareQueueStart(settings, caller.wallMs())
   caller.meter.pay('requestsPerSecond', 1)
   await createOnFirstUse(caller, { ...ref, topic }, { mode: 'queue', from }, shareQueueConfig(settings))
 }

@@ -135,7 +135,7 @@ export async function resolvePositions(
   from: string | undefined,
   partitions: readonly number[] = [...topic.partitions.keys()],
 ): Promise<GroupPosition[]> {
-  const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
+  const plan = parseFrom(from, { topic, partitions, nowMs: caller.wallMs(), fallback: 'earliest' })
   caller.meter.payPartitions(plan.size)
   // Resolve linearizably: the group stores the offsets, so `latest` must not come from a lagging replica or a deposed leader.
   const freshnessOf: FreshnessOf = (partition) =>

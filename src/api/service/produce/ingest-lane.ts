@@ -181,7 +181,7 @@ export class IngestLane {
     for (const [index, line] of lines.entries()) {
       const record = this.#owner.isKeyed ? await this.#find(topic, line, lines.length - index) : undefined
       if (record !== undefined && !isSameRecord(line.draft, record)) throw lineDiffers(line.number)
-      const timestampMs = line.draft.timestampMs ?? record?.timestampMs ?? Date.now()
+      const timestampMs = line.draft.timestampMs ?? record?.timestampMs ?? this.#owner.caller.wallMs()
       this.#acknowledge(line, {
         partition: this.#partition,
         offset: record?.offset,

@@ -15,6 +15,8 @@ export interface FromContext {
   readonly partitions: readonly number[]
   /** The default for `from`. Pages begin at the earliest record, streams at the latest. */
   readonly fallback: 'earliest' | 'latest'
+  /** The cluster's time, from which an age counts back. */
+  readonly nowMs: number
 }
 
 const FORMS_HINT =
@@ -32,7 +34,7 @@ export function parseFrom(text: string | undefined, context: FromContext): Start
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
   const word = text ?? context.fallback
   if (word === 'earliest' || word === 'latest') return everywhere(context, { kind: word })
-  const timeMs = parsePastTime(word)
+  const timeMs = parsePastTime(word, context.nowMs)
   if (timeMs !== undefined) return everywhere(context, { kind: 'time', timeMs })
   const cursor = cursorIn(word)
   if (cursor !== undefined) return cursorPositions(cursor, context)
@@ -47,7 +49,7 @@ export function parseFrom(text: string | undefined, context: FromContext): Start
  */
 export function parseUntil(text: string, context: FromContext): StartPlan {
   // A future time would resolve to the present end, and the reader would miss the records in between.
-  if ((parsePastTime(text) ?? 0) > Date.now() + CLOCK_SLACK_MS)
+  if ((parsePastTime(text, context.nowMs) ?? 0) > context.nowMs + CLOCK_SLACK_MS)
     throw new SynodError('invalid-offset', `until=${text} lies in the future.`, {
       hint: 'A read finds its end when it starts. Use until=latest, or leave it out to follow the topic.',
     })

@@ -82,13 +82,17 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
   const named = request.partitions?.map((partition) => findPartition(topic, partition))
   const partitions = named ?? [...topic.partitions.keys()]
   const [first, last] = isBackward ? (['latest', 'earliest'] as const) : (['earliest', 'latest'] as const)
+  const nowMs = caller.wallMs()
   const plan = parseFrom(from, {
     topic,
     partitions,
+    nowMs,
     fallback: request.until === undefined ? request.fallback : first,
   })
   const until =
-    request.until === undefined ? undefined : parseUntil(request.until, { topic, partitions, fallback: last })
+    request.until === undefined
+      ? undefined
+      : parseUntil(request.until, { topic, partitions, nowMs, fallback: last })
   caller.meter.payPartitions(plan.size + (until?.size ?? 0))
   return { topic, plan, until, isWholeTopic: named === undefined, cursor, selection }
 }

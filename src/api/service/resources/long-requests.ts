@@ -34,7 +34,7 @@ interface Group {
  * reviews, so the change holds for open connections before the administrator gets a response.
  */
 export class LongRequests {
-  readonly #ports: Pick<Ports, 'access'>
+  readonly #ports: Pick<Ports, 'access' | 'cluster'>
   readonly #groups = new Map<string, Group>()
   /** The requests whose credentials are due to be checked again. */
   readonly #due = new Map<LongRequest, Entry>()
@@ -42,7 +42,7 @@ export class LongRequests {
   #unsubscribe: (() => void) | undefined
   #changeCount = 0
 
-  constructor(ports: Pick<Ports, 'access'>) {
+  constructor(ports: Pick<Ports, 'access' | 'cluster'>) {
     this.#ports = ports
   }
 
@@ -59,7 +59,7 @@ export class LongRequests {
       key: 'keyId' in identity ? this.#ports.access.key(identity.keyId) : undefined,
       entries: new Map<LongRequest, Entry>(),
     }
-    const entry = { expiresAtMs, warnAtMs: warnAtMsOf(expiresAtMs), isRemoved: false }
+    const entry = { expiresAtMs, warnAtMs: warnAtMsOf(expiresAtMs, this.#ports.cluster), isRemoved: false }
     this.#groups.set(id, group)
     group.entries.set(request, entry)
     return () => {
@@ -71,7 +71,7 @@ export class LongRequests {
 
   /** Ends the requests whose credentials have expired, and warns those that expire soon. */
   sweep(): void {
-    const nowMs = Date.now()
+    const nowMs = this.#ports.cluster.wallMs()
     for (const { key, entries } of this.#groups.values()) {
       if (key !== undefined) this.#ports.access.noteUse(key.id)
       for (const [request, entry] of entries)
@@ -113,24 +113,24 @@ export class LongRequests {
     const endMs = performance.now() + SLICE_MS
     for (const [request, entry] of this.#due) {
       this.#due.delete(request)
-      check(request, entry)
+      check(request, entry, this.#ports.cluster)
       if (performance.now() >= endMs) break
     }
     return this.#due.size === 0
   }
 }
 
-function check(request: LongRequest, entry: Entry): void {
+function check(request: LongRequest, entry: Entry, cluster: Ports['cluster']): void {
   const { expiresAtMs } = request.review()
-  if (expiresAtMs !== entry.expiresAtMs) entry.warnAtMs = warnAtMsOf(expiresAtMs)
+  if (expiresAtMs !== entry.expiresAtMs) entry.warnAtMs = warnAtMsOf(expiresAtMs, cluster)
   entry.expiresAtMs = expiresAtMs
-  const nowMs = Date.now()
+  const nowMs = cluster.wallMs()
   if (entry.isRemoved || entry.warnAtMs > nowMs) return
   entry.warnAtMs = Infinity
   request.expiring(Math.max(0, expiresAtMs! - nowMs))
 }
 
-function warnAtMsOf(expiresAtMs: number | undefined): number {
+function warnAtMsOf(expiresAtMs: number | undefined, cluster: Ports['cluster']): number {
   if (expiresAtMs === undefined) return Infinity
-  return expiresAtMs - Math.min(EXPIRING_MS, (expiresAtMs - Date.now()) / 2)
+  return expiresAtMs - Math.min(EXPIRING_MS, (expiresAtMs - cluster.wallMs()) / 2)
 }

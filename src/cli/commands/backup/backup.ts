@@ -203,7 +203,7 @@ function renaming(text: string, before: ReadonlyMap<string, string> = new Map())
 
 /** Parses an age such as 2h, or a time. The time must have a zone, or it would mean different things on different machines. */
 function pastTime(text: string): string {
-  const timeMs = parsePastTime(text)
+  const timeMs = parsePastTime(text, Date.now())
   if (timeMs === undefined) throw new InvalidArgumentError(`Expected ${A_PAST_TIME}.`)
   return timeText(timeMs)
 }

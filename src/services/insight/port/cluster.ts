@@ -7,6 +7,10 @@ import type { Feed } from './feed.ts'
 export interface Cluster {
   readonly broker: BrokerId
   readonly clusterId: string
+  /** The cluster's time, in epoch milliseconds. It stays right if this machine's clock is wrong. */
+  wallMs(): number
+  /** The bounds of the true time. They are far apart while too few clocks are known to outvote a wrong one. */
+  timeBounds(): { readonly earliestMs: number; readonly latestMs: number }
   /** The name that an operator has given to the cluster. `clusterName` adds the default. */
   name(): string | undefined
   /** The controller, as far as this broker knows. */

@@ -266,3 +266,17 @@ test('only the pool of responses bounds the list of transactional ids @long', as
   assert.deepEqual(await list(25), [true, 25_000, 0])
   assert.deepEqual(await list(100), [false, 0, 0])
 })
+
+test('timestamps are judged by the time of the cluster, not by that of the machine @long', async (t) => {
+  const { ports, topic, connect } = await open(t)
+  const client = await connect()
+  const tomorrowMs = Date.now() + 86_400_000
+  const produce = async () =>
+    (await produceTo(client, topic, recordBatch([{ value: 'a', timestamp: tomorrowMs }]))).errorCode
+  assert.equal(await produce(), KAFKA_ERROR.INVALID_TIMESTAMP)
+  const outvoted = t.mock.method(ports.cluster, 'wallMs', () => tomorrowMs)
+  assert.equal(await produce(), 0)
+  outvoted.mock.restore()
+  ports.cluster.timeBounds = () => ({ earliestMs: Date.now(), latestMs: tomorrowMs })
+  assert.equal(await produce(), 0, 'one of two clocks agrees with the producer')
+})

@@ -9,8 +9,8 @@ import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { errorOf } from '../../../support/errors.ts'
 
 const topic = { id: topicId('t7'), name: 'orders', config: DEFAULT_TOPIC_CONFIG }
-const one = { topic, partitions: [0], fallback: 'latest' } as const
-const three = { topic, partitions: [0, 1, 2], fallback: 'earliest' } as const
+const one = { topic, partitions: [0], nowMs: 0, fallback: 'latest' } as const
+const three = { topic, partitions: [0, 1, 2], nowMs: 0, fallback: 'earliest' } as const
 
 function plan(from: string | undefined, context: Parameters<typeof parseFrom>[1]) {
   return Object.fromEntries(parseFrom(from, context))
@@ -32,7 +32,7 @@ test('earliest, latest and -N mean the same in every partition', () => {
 })
 
 test('a plain offset names the one partition that is read', () => {
-  assert.deepEqual(plan('17', { topic, partitions: [4], fallback: 'latest' }), {
+  assert.deepEqual(plan('17', { topic, partitions: [4], nowMs: 0, fallback: 'latest' }), {
     4: { kind: 'offset', offset: 17 },
   })
   assert.deepEqual(plan('0', one), { 0: { kind: 'offset', offset: 0 } })

@@ -189,7 +189,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
     handle: (c) => {
       const origin = c.req.valid('json').origin ?? c.req.header('origin')
       const ticket = c.env.direct.access.createTicket(c.env.principal, origin)
-      return c.json({ ticket, expiresAt: timeText(Date.now() + TICKET_LIFETIME_MS) }, 201)
+      return c.json({ ticket, expiresAt: timeText(c.env.wallMs() + TICKET_LIFETIME_MS) }, 201)
     },
   }),
   endpoint({
@@ -213,7 +213,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
         const { token, expiresAtMs } = direct.access.createLogin(principal)
         c.header(
           'Set-Cookie',
-          loginCookie(incoming, direct.cluster.clusterId, token, expiresAtMs - Date.now()),
+          loginCookie(incoming, direct.cluster.clusterId, token, expiresAtMs - c.env.wallMs()),
         )
       }
       return c.body(null, 204)

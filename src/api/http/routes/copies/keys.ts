@@ -131,7 +131,10 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       const shown = items.map(({ id, name, grants }) => ({ id, name, grants }))
       checkRecordable(shown)
       const [result, ended] = await endingWork(c.env, undefined, () =>
-        c.env.direct.access.restoreApiKeys(items.map(keyOf), authorOf(c.env.principal)),
+        c.env.direct.access.restoreApiKeys(
+          items.map((item) => keyOf(item, c.env.wallMs())),
+          authorOf(c.env.principal),
+        ),
       )
       const restored = [...result.value]
       c.env.changes?.set(
@@ -156,8 +159,8 @@ function keyCopyJson(key: Key): KeyCopy {
   return { ...keyJson(key), hash: key.hash || undefined, scram: key.scram }
 }
 
-function keyOf({ createdAt, expiresAt, hash = '', ...rest }: KeyCopy): Omit<Key, 'revision'> {
-  const createdAtMs = createdAt === undefined ? Date.now() : parseTimestamp(createdAt)!
+function keyOf({ createdAt, expiresAt, hash = '', ...rest }: KeyCopy, nowMs: number): Omit<Key, 'revision'> {
+  const createdAtMs = createdAt === undefined ? nowMs : parseTimestamp(createdAt)!
   return {
     ...rest,
     hash,

@@ -104,7 +104,7 @@ export class SessionAccess {
       auditSecretUse(caller, { operationId: 'frame:auth', path: caller.path })
     } else this.#admit()
     const { id: principal, expiresAtMs } = caller.principal
-    const expiresInMs = expiresAtMs === undefined ? undefined : Math.max(0, expiresAtMs - Date.now())
+    const expiresInMs = expiresAtMs === undefined ? undefined : Math.max(0, expiresAtMs - caller.wallMs())
     this.#link.send({ type: 'authenticated', id, principal, expiresInMs })
   }
 
