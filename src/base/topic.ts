@@ -175,3 +175,9 @@ export function minInSyncProblem(
     hint: `It must be ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
   }
 }
+
+/** The topic that a change is meant for. A revision alone would also match a newer topic of the same name. */
+export interface TopicCondition {
+  readonly topicId: TopicId
+  readonly ifRevision?: number | undefined
+}

@@ -80,7 +80,7 @@ export class AdminRequest {
   deleteTopic(name: string): Promise<Topic> {
     return this.#run(ofTopic('deleteTopic', name), async (by) => {
       const topic = await this.topic(name)
-      await this.#caller.ports.topics.delete(name, undefined, by)
+      await this.#caller.ports.topics.delete(name, { topicId: topic.id }, by)
       return topic
     })
   }

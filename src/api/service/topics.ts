@@ -18,6 +18,7 @@ import {
   TOPIC_NAME_HINT,
   type Topic,
   type TopicChange,
+  type TopicCondition,
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
@@ -229,10 +230,10 @@ export async function putTopic(
   caller: Caller,
   name: string,
   spec: TopicSpec,
-  { onlyCreates, ifRevision }: PutConditions,
+  { onlyCreates, condition }: Pick<PutConditions, 'onlyCreates'> & Pick<ChangeOptions, 'condition'>,
 ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
   let differs: SynodError | undefined
-  if (ifRevision === undefined)
+  if (condition === undefined)
     try {
       await checkNewSchema(caller, spec.config)
       const result = await caller.ports.topics.create(name, spec, authorOf(caller.principal))
@@ -252,7 +253,7 @@ export async function putTopic(
     caller.changes?.set('existed', true)
     return { partitions: spec.partitions, config: spec.config }
   }
-  return { topic: await changeTopic(caller, name, changeOf, { ifRevision }), created: false }
+  return { topic: await changeTopic(caller, name, changeOf, { condition }), created: false }
 }
 
 function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
@@ -268,7 +269,7 @@ function putProblem({ name, partitions, config }: Topic, spec: TopicSpec) {
 }
 
 interface ChangeOptions {
-  readonly ifRevision?: number | undefined
+  readonly condition?: TopicCondition | undefined
   /** The topic, if the caller has looked it up since its request began. */
   readonly found?: Topic
   /** Only checks the change, and resolves with the unchanged topic. */
@@ -279,22 +280,22 @@ interface ChangeOptions {
 
 /**
  * Changes a topic, for all protocols. A function derives the change from the current topic, or returns undefined if there is none. It runs
- * again if another request changes the topic first. Errors include 'invalid-config', 'too-many-groups', 'overloaded', and with `ifRevision` 'etag-mismatch'.
+ * again if another request changes the topic first. Errors include 'invalid-config', 'too-many-groups', 'overloaded', and with `condition` 'etag-mismatch'.
  */
 export async function changeTopic(
   caller: Caller,
   name: string,
   wanted: TopicChange | ((topic: Topic) => TopicChange | undefined),
-  { ifRevision, found, isDryRun = false, isOneOfMany = false }: ChangeOptions,
+  { condition, found, isDryRun = false, isOneOfMany = false }: ChangeOptions,
 ): Promise<Topic> {
   const { topics, groups } = caller.ports
   const by = authorOf(caller.principal)
-  const alter = async (change: TopicChange, revision: number | undefined): Promise<Topic> => {
+  const alter = async (change: TopicChange, meant: TopicCondition | undefined): Promise<Topic> => {
     await checkNewSchema(caller, change.config)
     const run = () =>
       isDryRun
         ? topics.checkAlter(name, change, by).then(() => found ?? findTopic(caller, name))
-        : topics.alter(name, change, revision, by)
+        : topics.alter(name, change, meant, by)
     const { partitions = 0 } = change
     // The controller refuses an impossible number of partitions, with a better message.
     const mayGrow = partitions > 0 && partitions <= PARTITIONS_PER_TOPIC_MAX
@@ -308,13 +309,15 @@ export async function changeTopic(
   }
   for (let attempt = 1, known = found; attempt <= CHANGE_ATTEMPTS_MAX; attempt++, known = undefined)
     try {
-      if (typeof wanted !== 'function') return await alter(wanted, ifRevision)
+      if (typeof wanted !== 'function') return await alter(wanted, condition)
       const before = known ?? (await findTopic(caller, name, { linearizable: true }))
       const change = wanted(before)
-      return change === undefined ? before : await alter(change, ifRevision ?? before.revision)
+      return change === undefined
+        ? before
+        : await alter(change, condition ?? { topicId: before.id, ifRevision: before.revision })
     } catch (error) {
       // Without a condition of the caller's, this error means that another change came between the lookup and this one.
-      if (ifRevision !== undefined || !hasCode(error, 'etag-mismatch')) throw error
+      if (condition !== undefined || !hasCode(error, 'etag-mismatch')) throw error
     }
   throw overloaded(`Other requests keep changing topic '${name}'.`)
 }

@@ -28,7 +28,7 @@ export function partitionReset(
         'A reset is only for a partition that has stopped on most of its brokers. `synod doctor` names those.',
       )
     // Delete the audit topic instead, so that its readers notice that offsets start over. The next audit event creates a new one.
-    if (name === AUDIT_TOPIC) await controller.change({ kind: 'deleteTopic', name, ifRevision: null, by })
+    if (name === AUDIT_TOPIC) await controller.change({ kind: 'deleteTopic', name, by })
     else await controller.change({ kind: 'resetPartition', group: placement.group, by })
   }
 }

@@ -6,6 +6,7 @@ import {
   REPLICATION_FACTOR_DEFAULT,
   type Topic,
   type TopicChange,
+  type TopicCondition,
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
@@ -144,12 +145,12 @@ export class TopicDirectory {
   async alter(
     name: string,
     change: TopicChange,
-    ifRevision: number | undefined,
+    condition: TopicCondition | undefined,
     by?: Author,
   ): Promise<Topic> {
     rejectInternalTopic(name)
     await this.#checkAlteration(name, change)
-    const { topicId } = await this.#calls.change(this.#alteration(name, change, ifRevision, by))
+    const { topicId } = await this.#calls.change(this.#alteration(name, change, condition, by))
     return this.#mustFind(name, topicId)
   }
 
@@ -191,9 +192,9 @@ export class TopicDirectory {
     return this.#calls.catchUp()
   }
 
-  async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
+  async delete(name: string, condition: TopicCondition | undefined, by?: Author): Promise<void> {
     rejectInternalTopic(name)
-    await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null, by })
+    await this.#calls.change({ kind: 'deleteTopic', name, ...condition, by })
   }
 
   async #checkAlteration(name: string, { config }: TopicChange): Promise<void> {
@@ -221,10 +222,10 @@ export class TopicDirectory {
   #alteration(
     name: string,
     change: TopicChange,
-    ifRevision: number | undefined,
+    condition: TopicCondition | undefined,
     by: Author | undefined,
   ): CommandRequest {
-    return { kind: 'alterTopic', ...this.#request(name, change, by), ifRevision: ifRevision ?? null }
+    return { kind: 'alterTopic', ...this.#request(name, change, by), ...condition }
   }
 
   #request(name: string, { partitions, config, replicas }: TopicChange, by: Author | undefined) {

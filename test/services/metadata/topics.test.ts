@@ -152,15 +152,23 @@ test('any broker can alter and delete a topic, conditional on its revision', asy
   const { cluster, directory } = await withController(t)
   const { topic } = await cluster.finish(directory(1).create('orders', PLAIN))
   const change = { config: { maxLagMs: 5_000 }, partitions: 3 }
-  const altered = await cluster.finish(directory(2).alter('orders', change, topic.revision))
+  const altered = await cluster.finish(
+    directory(2).alter('orders', change, { topicId: topic.id, ifRevision: topic.revision }),
+  )
   assert.deepEqual([altered.config.maxLagMs, altered.partitions.length], [5_000, 3])
-  await cluster.refused(directory(3).alter('orders', change, topic.revision), 'etag-mismatch')
+  await cluster.refused(
+    directory(3).alter('orders', change, { topicId: topic.id, ifRevision: topic.revision }),
+    'etag-mismatch',
+  )
   await cluster.refused(
     directory(3).alter('orders', { ...change, partitions: 1 }, undefined),
     'invalid-config',
   )
-  await cluster.refused(directory(3).delete('orders', topic.revision), 'etag-mismatch')
-  await cluster.finish(directory(3).delete('orders', altered.revision))
+  await cluster.refused(
+    directory(3).delete('orders', { topicId: topic.id, ifRevision: topic.revision }),
+    'etag-mismatch',
+  )
+  await cluster.finish(directory(3).delete('orders', { topicId: topic.id, ifRevision: altered.revision }))
   assert.equal(await cluster.finish(directory(3).find('orders')), undefined)
   await cluster.refused(directory(1).delete('orders', undefined), 'topic-not-found')
   const again = await cluster.finish(directory(1).create('orders', PLAIN))
@@ -249,4 +257,17 @@ test('a change that this broker has not learned in time has an unknown outcome @
   registry.receive = receive
   const found = await cluster.finish(cluster.services(controller).directory.find('orders'))
   assert.equal(found?.name, 'orders')
+})
+
+test('a change for a deleted topic spares a new one with the same name and revision @long', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const { directory } = cluster.services(1)
+  const condition = { topicId: (await cluster.topic()).id, ifRevision: 1 }
+  await cluster.finish(directory.delete('orders', condition))
+  await cluster.topic()
+  await cluster.refused(
+    directory.alter('orders', { partitions: 2, config: {} }, condition),
+    'topic-not-found',
+  )
+  await cluster.refused(directory.delete('orders', condition), 'topic-not-found')
 })

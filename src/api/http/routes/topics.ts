@@ -206,7 +206,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const match = headers['if-match']
       const conditions = {
         onlyCreates: onlyCreates(headers),
-        ifRevision: match === undefined ? undefined : await revisionToChange(c.env, name, match),
+        condition: match === undefined ? undefined : await conditionOf(c.env, name, match),
       }
       const { topic, created } = await putTopic(c.env, name, spec, conditions)
       c.header('ETag', etagOf(topic))
@@ -275,12 +275,12 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')
       const { topic: name } = c.req.valid('param')
-      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
+      const condition = await conditionOf(c.env, name, c.req.header('if-match'))
       const topic = await changeTopic(
         c.env,
         name,
         { partitions, config: configChange(config) },
-        { ifRevision },
+        { condition },
       )
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
@@ -301,8 +301,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
-      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
-      await c.env.direct.topics.delete(name, ifRevision, authorOf(c.env.principal))
+      const condition = await conditionOf(c.env, name, c.req.header('if-match'))
+      await c.env.direct.topics.delete(name, condition, authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
@@ -356,8 +356,9 @@ export function termsJson(topic: Topic): z.infer<typeof termsSchema> {
   return allTerms(topic).map(({ id, starts }) => ({ id, starts: [...starts] }))
 }
 
-/** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
-async function revisionToChange(context: RequestContext, name: string, header?: string) {
+/** The topic and revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+async function conditionOf(context: RequestContext, name: string, header?: string) {
   const topic = await findTopic(context, name, { linearizable: requiredTag(header) !== undefined })
-  return requiredRevision('topic', topic.id, header)
+  const ifRevision = requiredRevision('topic', topic.id, header)
+  return ifRevision === undefined ? undefined : { topicId: topic.id, ifRevision }
 }

@@ -1,7 +1,7 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { TopicTerm } from '../../../base/terms.ts'
-import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/topic.ts'
+import type { Topic, TopicChange, TopicCondition, TopicQuery, TopicSpec } from '../../../base/topic.ts'
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import type { Author } from '../../access/principal.ts'
@@ -31,8 +31,8 @@ export interface Topics {
     spec: TopicSpec,
     by: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }>
-  /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
-  alter(name: string, change: TopicChange, ifRevision: number | undefined, by: Author): Promise<Topic>
+  /** Partitions can only be added. Errors: 'topic-not-found' or 'etag-mismatch' unless `condition` holds. */
+  alter(name: string, change: TopicChange, condition: TopicCondition | undefined, by: Author): Promise<Topic>
   /** From these offsets on, records belong to a new term. Error: 'topic-not-found'. */
   openTerm(topic: Topic, starts: TopicTerm['starts'], by: Author): Promise<Topic>
   /**
@@ -53,7 +53,7 @@ export interface Topics {
   /** Waits until the live brokers know all changes that this one knows, or for a few seconds. */
   propagate(): Promise<unknown>
   /** Error: 'topic-not-found'. */
-  delete(name: string, ifRevision: number | undefined, by: Author): Promise<void>
+  delete(name: string, condition: TopicCondition | undefined, by: Author): Promise<void>
   /** Discards all that a stopped partition of an internal topic holds. Errors: 'partition-not-found', 'invalid-parameter'. */
   resetPartition(name: string, partition: number, by: Author): Promise<void>
   /** The live state of each partition, from its leader. Unknown fields are undefined. */

@@ -12,6 +12,7 @@ import {
   TOPIC_NAME_HINT,
   type PartitionPlacement,
   type Topic,
+  type TopicCondition,
 } from '../../../../base/topic.ts'
 import { LeaderRanks } from '../../placement/leader-domains.ts'
 import { webhookKey } from '../../port/webhook.ts'
@@ -47,6 +48,10 @@ const configChange = z
     }),
   )
   .partial()
+
+interface NamedTopic extends Partial<TopicCondition> {
+  readonly name: string
+}
 
 interface TopicRequest {
   readonly name: string
@@ -138,13 +143,14 @@ const alterTopic = defineCommand({
   fields: {
     name: topicName,
     requestId,
+    topicId: FIELD.topicId.optional(),
     ifRevision: whole.optional(),
     config: configChange.optional(),
     // Applies only if the topic has exactly `after` partitions.
     addPartitions: z.strictObject({ after: whole, replicas: replicasByPartition }).optional(),
   },
-  prepare(request: TopicRequest & { readonly ifRevision: number | null }, controller) {
-    const { name, partitions, config } = existingTopic(request.name, controller)
+  prepare(request: TopicRequest & NamedTopic, controller) {
+    const { id, name, partitions, config } = existingTopic(request, controller)
     const { leaderDomains } = topicSettings.merge(config, request.config)
     const before = partitions.length
     const asked = request.partitions ?? before
@@ -158,7 +164,8 @@ const alterTopic = defineCommand({
     return {
       name,
       requestId: request.requestId,
-      ifRevision: request.ifRevision ?? undefined,
+      topicId: id,
+      ifRevision: request.ifRevision,
       config: request.config,
       addPartitions:
         asked > before
@@ -175,11 +182,12 @@ const alterTopic = defineCommand({
     return topic === undefined ? topicGone(command.name) : alterationProblem(topic, command, tables)
   },
   apply(command, tables) {
-    const { name, by } = command
+    const { name, topicId: meant, by } = command
     const former = formerResult(command.requestId, tables)
     if (former !== undefined) return former
     const entry = tables.topics.get(name)
-    if (entry === undefined) return rejectWith(topicGone(name))
+    if (entry === undefined || (meant !== undefined && meant !== entry.topic.id))
+      return rejectWith(topicGone(name))
     const { topic } = entry
     const result = { topicId: topic.id }
     if (entry.alteredBy === command.requestId) return doneWith(result)
@@ -215,13 +223,10 @@ const deleteTopic = defineCommand({
   effect: 'not-idempotent',
   needs: 'manage',
   fields: { name: topicName, ifRevision: whole.optional(), topicId: FIELD.topicId.optional() },
-  prepare: (
-    { name, ifRevision }: { readonly name: string; readonly ifRevision: number | null },
-    controller,
-  ) => ({
-    name,
-    ifRevision: ifRevision ?? undefined,
-    topicId: existingTopic(name, controller).id,
+  prepare: (request: NamedTopic, controller) => ({
+    name: request.name,
+    ifRevision: request.ifRevision,
+    topicId: existingTopic(request, controller).id,
   }),
   apply({ name, ifRevision, topicId: meant }, tables) {
     const entry = tables.topics.get(name)
@@ -271,10 +276,17 @@ const resetPartition = defineCommand({
 
 export const TOPIC_COMMANDS = [createTopic, alterTopic, deleteTopic, resetPartition]
 
-function existingTopic(name: string, { metadata }: ControllerView): Topic {
+function existingTopic({ name, topicId: meant }: NamedTopic, { metadata }: ControllerView): Topic {
   const topic = metadata.topic(name)
-  if (topic !== undefined) return topic
-  throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+  if (topic === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+  if (meant === undefined || meant === topic.id) return topic
+  throw new SynodError(
+    'topic-not-found',
+    `Topic '${name}' was deleted and created again during the request.`,
+    {
+      hint: 'Send the request again if it is meant for the new topic.',
+    },
+  )
 }
 
 /** Validates the replicas that the client chose, if any. Equal counts and distinct brokers are checked when the command is applied. */
