@@ -134,7 +134,7 @@ export function buildNode<Meta extends Placements>(
   const voteEligibility = new VoteEligibility({ ...shared, lossDetector, heartbeats })
   heartbeats.events.on('fenced', () => voteEligibility.onLostWrites())
   const peers = new Peers(brokerId, heartbeats, metadata)
-  const router = new Router({ ...shared, peers, calls: new CallTable(brokerId, transport, metadata) })
+  const router = new Router({ ...shared, peers, calls: new CallTable(brokerId, transport, metadata, clock) })
   followLinks(router, heartbeats, logger)
   const reservations = new DiskReservations(store, clock, router.calls)
 

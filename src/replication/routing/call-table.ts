@@ -1,4 +1,5 @@
 import { SynodError } from '../../base/errors.ts'
+import type { Timers } from '../../base/time/clock.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest, type Transport } from '../transport/transport.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
@@ -14,6 +15,7 @@ import {
 import { LinkShares } from './link-shares.ts'
 import { relayRequest, RELAY, sendRelayed } from './relay.ts'
 import { Routes, type CallRoute } from './routes.ts'
+import { StartDeadlines } from './start-deadlines.ts'
 
 /** Without a group, the call is about the whole broker. */
 type AskContext = Omit<CallContext, 'group'> & { readonly group?: GroupId }
@@ -26,16 +28,25 @@ export class CallTable {
   readonly #transport: Pick<Transport, 'request'>
   readonly #metadata: Pick<Placements, 'partition'>
   readonly #calls = new Map<string, Call<unknown, unknown>>()
+  readonly #deadlines: StartDeadlines
+  readonly #readClock: Call<null, number>
 
   constructor(
     self: BrokerId,
     transport: Pick<Transport, 'request'>,
     metadata: Pick<Placements, 'partition'>,
+    clock: Timers,
   ) {
     this.self = self
     this.routes = new Routes(self)
     this.#transport = transport
     this.#metadata = metadata
+    this.#deadlines = new StartDeadlines(clock)
+    this.#readClock = this.define({
+      name: 'clock',
+      effect: 'read-only',
+      run: () => Math.floor(clock.nowMs()),
+    })
   }
 
   /** Serves the call to other brokers from now on, and returns it for use with `at` and `Router.atLeader`. */
@@ -55,9 +66,9 @@ export class CallTable {
     context: CallContext,
   ): Promise<Reply> {
     if (broker === this.self) return call.run(request, context)
-    const { group } = context
-    const body = encodeBody(call.request, request, this.#topicOf(group))
-    const reply = await this.#send(this.routes.to(broker), { kind: call.name, group, body }, context)
+    const reply = await (call.hasStartDeadline?.(request) === true
+      ? this.#sendWithDeadline(broker, call, request, context)
+      : this.#send(this.routes.to(broker), this.#encode(call, request, context), context))
     try {
       return decodeBody(call.reply, reply).value
     } catch (cause) {
@@ -129,6 +140,39 @@ export class CallTable {
     return missing
   }
 
+  #encode<Request>(
+    call: Call<Request, unknown>,
+    request: Request,
+    { group }: CallContext,
+    startByMs?: number,
+  ): PeerRequest {
+    return {
+      kind: call.name,
+      group,
+      body: encodeBody(call.request, request, this.#topicOf(group), startByMs),
+    }
+  }
+
+  #sendWithDeadline<Request>(
+    broker: BrokerId,
+    call: Call<Request, unknown>,
+    request: Request,
+    context: CallContext,
+  ): Promise<Uint8Array> {
+    return this.#deadlines.send(
+      broker,
+      () => this.at(broker, this.#readClock, null, context),
+      (startByMs, spentMs) => {
+        const timeoutMs = Math.floor(context.timeoutMs - spentMs)
+        if (timeoutMs <= 0) throw new PeerUnreachable(`Broker ${broker} responded too late.`)
+        return this.#send(this.routes.to(broker), this.#encode(call, request, context, startByMs), {
+          ...context,
+          timeoutMs,
+        })
+      },
+    )
+  }
+
   #send(route: CallRoute, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
     const { kind } = request
     const { timeoutMs, abort, holder = { group: `call:${kind}`, caller: kind, isAdmin: true } } = context
@@ -157,7 +201,8 @@ export class CallTable {
         hint: 'Upgrade all brokers of the cluster to the same version.',
       })
     }
-    const { value, topic } = decodeBody(call.request, body)
+    const { value, topic, startByMs } = decodeBody(call.request, body)
+    if (startByMs !== undefined) this.#deadlines.check(startByMs)
     const ownTopic = this.#topicOf(group)
     if (topic !== undefined && ownTopic !== undefined && topic !== ownTopic) {
       throw new SynodError(

@@ -14,6 +14,8 @@ export interface Call<Request, Reply> {
   effect(request: Request): CallEffect
   /** Ordered calls to one group reach its leader in the order in which they were made, even across a leader change. */
   readonly isOrdered?: boolean
+  /** See `withStartDeadline`. */
+  hasStartDeadline?(request: Request): boolean
   /** Runs the call at this broker. If it throws 'no-leader', the router tries another broker. */
   run(request: Request, context: CallContext): Reply | Promise<Reply>
 }
@@ -26,6 +28,14 @@ export interface CallDefinition<Request, Reply> extends Pick<
   readonly request?: Codec<Request>
   readonly reply?: Codec<Reply>
   readonly effect: CallEffect | ((request: Request) => CallEffect)
+}
+
+/** Marks a call whose late arrival could undo a later change. It never starts after its sender has given it up (start-deadlines.ts). */
+export function withStartDeadline<Request, Reply>(
+  call: Call<Request, Reply>,
+  hasStartDeadline = (request: Request) => call.effect(request) !== 'read-only',
+): Call<Request, Reply> {
+  return { ...call, hasStartDeadline }
 }
 
 export type CallEffect = 'read-only' | 'idempotent' | 'not-idempotent'
@@ -72,10 +82,15 @@ export function jsonCodec<Value>(schema?: ZodType<Value>): Codec<Value> {
   }
 }
 
-/** Layout: u32 length of the JSON, the JSON `{value, topic}`, then the raw bytes. */
-export function encodeBody<Value>(codec: Codec<Value>, content: Value, topic?: string): Uint8Array {
+/** Layout: u32 length of the JSON, the JSON `{value, topic, startByMs}`, then the raw bytes. */
+export function encodeBody<Value>(
+  codec: Codec<Value>,
+  content: Value,
+  topic?: string,
+  startByMs?: number,
+): Uint8Array {
   const [value, ...bytes] = codec.encode(content)
-  const head = Buffer.from(`\0\0\0\0${JSON.stringify({ value, topic })}`)
+  const head = Buffer.from(`\0\0\0\0${JSON.stringify({ value, topic, startByMs })}`)
   head.writeUInt32BE(head.length - 4)
   return bytes.length === 0 ? head : Buffer.concat([head, ...bytes])
 }
@@ -84,12 +99,16 @@ export function encodeBody<Value>(codec: Codec<Value>, content: Value, topic?: s
 export function decodeBody<Value>(
   codec: Codec<Value>,
   body: Uint8Array,
-): { readonly value: Value; readonly topic: string | undefined } {
+): { readonly value: Value; readonly topic: string | undefined; readonly startByMs: number | undefined } {
   try {
     const view = asBuffer(body)
     const end = 4 + view.readUInt32BE(0)
-    const { value, topic } = JSON.parse(view.toString('utf8', 4, end)) as { value: unknown; topic?: string }
-    return { value: codec.decode(value, view.subarray(end)), topic }
+    const { value, topic, startByMs } = JSON.parse(view.toString('utf8', 4, end)) as {
+      value: unknown
+      topic?: string
+      startByMs?: number
+    }
+    return { value: codec.decode(value, view.subarray(end)), topic, startByMs }
   } catch (cause) {
     throw new SynodError('malformed-request', 'A message from another broker is malformed.', { cause })
   }

@@ -194,6 +194,8 @@ export class Router {
           continue
         }
         const attemptMs = Math.min(timeoutMs, search.endMs - startedMs)
+        // This broker may have been paused while the call waited, and the caller has given up by now.
+        if (attemptMs < -HOP_MS) throw this.#finalError(search)
         try {
           return await (route.to === this.#self
             ? call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
@@ -308,7 +310,8 @@ export class Router {
       throw search.lost === undefined || isDecided ? error : replyLost(search.lost)
     }
     if (ticket !== undefined) this.#order.refused(ticket)
-    if (!(error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
+    if (!(error instanceof PeerUnreachable) || error.cause instanceof PeerLost)
+      search.giveUpMs += this.#clock.nowMs() - startedMs
   }
 
   #hint(group: GroupId, leader: BrokerId): void {

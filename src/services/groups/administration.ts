@@ -1,5 +1,6 @@
 import { configError, groupConfigDiffers, hasCode, overloaded, withSideEffects } from '../../base/errors.ts'
 import type { Holder } from '../../base/pools/holder.ts'
+import { withStartDeadline } from '../../replication/routing/call.ts'
 import type {
   AlteredGroup,
   ConsumerGroups,
@@ -75,7 +76,7 @@ function defineCalls(shards: ShardRouter) {
     alter: shards.define('groups.alter', 'idempotent', ({ leadership }, command: AlterCommand) =>
       leadership.submit(command),
     ),
-    act: shards.define('groups.act', 'idempotent', act),
+    act: withStartDeadline(shards.define('groups.act', 'idempotent', act)),
     delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
       await leadership.submit(command).catch((error: unknown) => {
         // Treat a missing group as success. It existed just before this call, so this is probably a retry of a delete that succeeded.

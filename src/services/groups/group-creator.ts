@@ -1,4 +1,5 @@
 import { ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
+import { withStartDeadline } from '../../replication/routing/call.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import type { CreateCommand, Results } from './machine/commands.ts'
@@ -27,7 +28,9 @@ export class GroupCreator {
   constructor(shards: ShardRouter) {
     this.#shards = shards
     this.#calls = {
-      admit: shards.define('groups.admit', 'idempotent', (_, command: CreateCommand) => this.#admit(command)),
+      admit: withStartDeadline(
+        shards.define('groups.admit', 'idempotent', (_, command: CreateCommand) => this.#admit(command)),
+      ),
       count: shards.define(
         'groups.count',
         'read-only',
@@ -35,8 +38,10 @@ export class GroupCreator {
         ({ leadership }, topicId: string) =>
           leadership.machine.groups(topicId).filter((group) => !mayExpire(group)).length,
       ),
-      create: shards.define('groups.create', 'idempotent', ({ leadership }, command: CreateCommand) =>
-        leadership.submit(command),
+      create: withStartDeadline(
+        shards.define('groups.create', 'idempotent', ({ leadership }, command: CreateCommand) =>
+          leadership.submit(command),
+        ),
       ),
     }
   }

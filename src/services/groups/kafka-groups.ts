@@ -1,7 +1,7 @@
 import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
-import type { Call } from '../../replication/routing/call.ts'
+import { withStartDeadline, type Call } from '../../replication/routing/call.ts'
 import type { Router } from '../../replication/routing/router.ts'
 import { requireWhole } from '../log/port/copy.ts'
 import type { Pending } from './coordinator/kafka/classic-requests.ts'
@@ -29,10 +29,12 @@ const FAILOVER_MS_MAX = 10_000
 
 function defineCalls(shards: ShardRouter) {
   return {
-    submit: shards.define('kafka.submit', 'idempotent', ({ leadership, classic }, command: KafkaCommand) => {
-      if (command.kind === 'store') classic.hearCommit(command.name, command)
-      return leadership.submit(command)
-    }),
+    submit: withStartDeadline(
+      shards.define('kafka.submit', 'idempotent', ({ leadership, classic }, command: KafkaCommand) => {
+        if (command.kind === 'store') classic.hearCommit(command.name, command)
+        return leadership.submit(command)
+      }),
+    ),
     generation: shards.define('kafka.generation', 'read-only', ({ classic }, ask: [string, KafkaMemberId]) =>
       classic.generation(...ask),
     ),

@@ -1,4 +1,4 @@
-import type { Call, CallEffect } from '../../replication/routing/call.ts'
+import { withStartDeadline, type Call, type CallEffect } from '../../replication/routing/call.ts'
 import { CONTROLLER_GROUP } from '../../base/ids.ts'
 import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Router } from '../../replication/routing/router.ts'
@@ -25,11 +25,14 @@ export class ControllerCalls {
     this.newRequestId = newId
     this.#group = group
     this.#router = router
-    this.#request = router.calls.define({
-      name: 'controller',
-      effect: effectOf,
-      run: (request) => controller.handle(request),
-    })
+    this.#request = withStartDeadline(
+      router.calls.define({
+        name: 'controller',
+        effect: effectOf,
+        run: (request) => controller.handle(request),
+      }),
+      (request) => 'by' in request && request.by !== undefined,
+    )
     this.#introduction = router.calls.define({
       name: 'introduction',
       effect: effectOf,

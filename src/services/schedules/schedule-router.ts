@@ -4,7 +4,7 @@ import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import type { CallDefinition } from '../../replication/routing/call.ts'
+import { withStartDeadline, type CallDefinition } from '../../replication/routing/call.ts'
 import { Shards, type ShardSource } from '../../replication/shards/shards.ts'
 import { keyHash } from '../log/port/key-hash.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -77,7 +77,9 @@ function defineCalls(shards: Shards<ShardLeader>) {
     effect: CallDefinition<Request, Reply>['effect'],
     method: (leader: ShardLeader) => (request: Request) => Promise<Reply>,
   ) => {
-    const call = shards.define(`schedules.${name}`, effect, (leader, request) => method(leader)(request))
+    const call = withStartDeadline(
+      shards.define(`schedules.${name}`, effect, (leader, request) => method(leader)(request)),
+    )
     return (shard: PartitionPlacement, request: Request & { readonly holder: Holder }) =>
       shards.atShard(shard, call, request, 0, request.holder)
   }

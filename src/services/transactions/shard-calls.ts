@@ -1,4 +1,5 @@
 import type { Node } from '../../replication/node.ts'
+import { withStartDeadline } from '../../replication/routing/call.ts'
 import type { Shards } from '../../replication/shards/shards.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
@@ -28,7 +29,10 @@ export function defineShardCalls(shards: Shards<TransactionCoordinator>, { metad
   const define: typeof shards.define = (name, effect, run) =>
     shards.define(`transactions.${name}`, effect, run)
   return {
-    run: define('run', 'idempotent', (coordinator, command: ProducerCommand) => coordinator.run(command)),
+    run: withStartDeadline(
+      define('run', 'idempotent', (coordinator, command: ProducerCommand) => coordinator.run(command)),
+      ({ kind }) => kind === 'init',
+    ),
     verify: define('verify', 'read-only', (coordinator, command: Omit<EnlistCommand, 'kind'>) =>
       coordinator.verify(command),
     ),

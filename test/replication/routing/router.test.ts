@@ -53,7 +53,7 @@ function open(
     partition: () => options.placement && { placement: options.placement, topic: { id: 't' } },
   } as unknown as Placements
   const router = new Router({
-    calls: new CallTable(SELF, transport, metadata),
+    calls: new CallTable(SELF, transport, metadata, clock),
     metadata,
     registry,
     clock,

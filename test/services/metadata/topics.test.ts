@@ -3,6 +3,7 @@ import { PeerLost } from '../../../src/replication/transport/transport.ts'
 import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { pluck } from '../../support/lists.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { test } from '../../support/runner/tiers.ts'
 
@@ -270,4 +271,21 @@ test('a change for a deleted topic spares a new one with the same name and revis
     'topic-not-found',
   )
   await cluster.refused(directory.delete('orders', condition), 'topic-not-found')
+})
+
+test('a forwarded deletion cannot start after its broker has given it up @long', async (t) => {
+  const cluster = await TestCluster.start(t)
+  await cluster.topic()
+  const [follower] = cluster.others(cluster.ports(1).cluster.controller()!)
+  const { transport, services } = cluster.broker(follower!)
+  const send = transport.request.bind(transport)
+  let arrive!: () => Promise<unknown>
+  transport.request = (to, request, options) => {
+    if (!Buffer.from(request.body).includes('deleteTopic')) return send(to, request, options)
+    arrive = () => send(to, request, options)
+    return Promise.reject(new PeerLost('The lane was reset.'))
+  }
+  await cluster.refused(services.directory.delete('orders', undefined, BY_OPERATOR), 'outcome-unknown')
+  await cluster.refused(arrive(), 'no-leader')
+  assert.ok(await cluster.finish(services.directory.find('orders', { linearizable: true })))
 })

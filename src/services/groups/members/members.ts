@@ -1,4 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
+import { withStartDeadline } from '../../../replication/routing/call.ts'
 import { requireWhole } from '../../log/port/copy.ts'
 import type { GroupMember, GroupRef, MemberCommit, MemberListener } from '../port/groups.ts'
 import type { GroupId } from '../../../base/ids.ts'
@@ -40,8 +41,10 @@ function defineCalls(shards: ShardRouter) {
     drain: shards.define('groups.drain', 'idempotent', ({ members }, id: MemberId) =>
       members.leave(id, 'draining'),
     ),
-    remove: shards.define('groups.removeMember', 'idempotent', ({ members }, { key, member }: Named) =>
-      members.remove(key, member),
+    remove: withStartDeadline(
+      shards.define('groups.removeMember', 'idempotent', ({ members }, { key, member }: Named) =>
+        members.remove(key, member),
+      ),
     ),
   }
 }
