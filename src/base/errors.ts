@@ -181,6 +181,11 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
+/** An error as one text, for places that have no field for its hint. */
+export function messageWithHint({ message, hint }: Pick<SynodError, 'message' | 'hint'>): string {
+  return hint ? `${message} ${hint}` : message
+}
+
 /** A code such as 'ENOENT', or '' if the error has none. */
 export function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : ''

@@ -56,7 +56,7 @@ export class Backups {
         return await this.#restoreOnce()
       } catch (error) {
         // The plan refuses the replication factor while an operator replaces a broker.
-        const lacksBrokers = error instanceof CommandError && error.message.startsWith('The cluster has only')
+        const lacksBrokers = error instanceof CommandError && error.code === 'not-enough-brokers'
         if (!lacksBrokers && !isProblemWith(error, ...CREATION_OBSTACLES)) throw error
       }
     }

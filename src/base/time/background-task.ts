@@ -1,4 +1,4 @@
-import { isLeaderless, SynodError } from '../errors.ts'
+import { isLeaderless, messageWithHint, SynodError } from '../errors.ts'
 import type { Conditions } from '../observability/conditions.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Timer, Timers } from './clock.ts'
@@ -86,6 +86,11 @@ export class BackgroundTask {
     return this.#state === 'running' || this.#state === 'pausing'
   }
 
+  /** Whether a run has been asked for, and has not begun yet. */
+  get isScheduled(): boolean {
+    return this.#dueMs < Infinity
+  }
+
   get isStopped(): boolean {
     return this.#state === 'stopped'
   }
@@ -104,7 +109,7 @@ export class BackgroundTask {
     if (this.#failure === undefined) return undefined
     const { error } = this.#failure
     return error instanceof SynodError
-      ? `${this.#spec.subject()} is waiting. ${error.message} ${error.hint ?? ''}`.trimEnd()
+      ? `${this.#spec.subject()} is waiting. ${messageWithHint(error)}`
       : `${this.#spec.subject()} fails with an internal error, which the broker has logged.`
   }
 

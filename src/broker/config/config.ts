@@ -18,7 +18,7 @@ import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from '
 import { firstOfEach, describeIssue, warningsOfVariable } from './messages.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
 import { newTopicConfig } from '../../api/kafka/admin/topic-config.ts'
-import { SynodError } from '../../base/errors.ts'
+import { messageWithHint, SynodError } from '../../base/errors.ts'
 import type { LevelRange } from '../../base/feature-level.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
 import { openObjectStore } from '../../base/object-store/open-store.ts'
@@ -170,7 +170,7 @@ function checkTopicDefaults(defaults: string, report: (problem: string) => void)
     newTopicConfig(defaults, 1)
   } catch (error) {
     if (!(error instanceof SynodError)) throw error
-    report(`kafka.topicDefaults is not valid. ${error.message} ${error.hint ?? ''}`.trimEnd())
+    report(`kafka.topicDefaults is not valid. ${messageWithHint(error)}`)
   }
 }
 
@@ -182,7 +182,7 @@ function checkedArchive({ archive, dataFolder }: ValidSettings, report: (problem
     openObjectStore(target)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
-    report(`archive.target is not valid. ${error.message} ${error.hint ?? ''}`.trimEnd())
+    report(`archive.target is not valid. ${messageWithHint(error)}`)
     return archive
   }
   if (target.startsWith('s3://')) return archive

@@ -88,6 +88,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((spec.replicationFactor ?? 0) > brokerCount)
     throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
+      code: 'not-enough-brokers',
       hint: 'Lower --replication-factor, or leave it out.',
     })
   const { items: brokers } = await dataOf(job.cluster.api.GET('/v1/brokers'))

@@ -1,4 +1,4 @@
-import { codeOf } from '../../base/errors.ts'
+import { codeOf, type ErrorCode } from '../../base/errors.ts'
 import { IncompatibleVersionError } from '../../base/feature-level.ts'
 
 /** Exit codes follow sysexits(3) where possible. `EXIT_CODES_TEXT` explains them. */
@@ -29,11 +29,18 @@ export class CommandError extends Error {
   override readonly name = 'CommandError'
   readonly exitCode: number
   readonly hint: string | undefined
+  /** Set if the command refuses in advance what a broker would refuse with this code. */
+  readonly code: ErrorCode | undefined
 
-  constructor(exitCode: number, sentence: string, more: { hint?: string | undefined; cause?: unknown } = {}) {
+  constructor(
+    exitCode: number,
+    sentence: string,
+    more: { hint?: string | undefined; code?: ErrorCode; cause?: unknown } = {},
+  ) {
     super(sentence, more.cause === undefined ? undefined : { cause: more.cause })
     this.exitCode = exitCode
     this.hint = more.hint
+    this.code = more.code
   }
 }
 

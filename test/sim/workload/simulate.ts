@@ -86,8 +86,8 @@ export async function simulate(
       state = 'over'
     }
     return {
-      // Two timers last a minute: the audit log's count of repeated rejections, and the last check for abandoned Kafka groups.
-      timerCount: plan.features.some((feature) => feature.startsWith('kafka-')) ? 2 : 1,
+      // The audit log counts repeated rejections for a minute.
+      timerCount: 1,
       async begin() {
         run().catch((error: unknown) => context.failed(error))
         // An operator may drain a broker, which prevents new topics until the fault phase is over.

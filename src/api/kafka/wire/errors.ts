@@ -1,4 +1,4 @@
-import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { messageWithHint, SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { Refusal } from '../../../services/access/requirements.ts'
 import { KAFKA_ERROR, type KafkaErrorName } from './error-names.ts'
 
@@ -147,7 +147,7 @@ export function kafkaFailureOf(error: unknown, scope: ErrorScope): KafkaFailure 
   if (error instanceof KafkaError) return failure(error.code, error.message)
   if (!(error instanceof SynodError))
     return failure('UNKNOWN_SERVER_ERROR', 'The broker failed unexpectedly. Its log has the cause.')
-  return failure(nameOf(error, scope), `${error.message} ${error.hint ?? ''}`.trimEnd())
+  return failure(nameOf(error, scope), messageWithHint(error))
 }
 
 function nameOf(error: SynodError, scope: ErrorScope): KafkaErrorName {

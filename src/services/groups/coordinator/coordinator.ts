@@ -1,4 +1,5 @@
 import { ignoreExpected } from '../../../base/errors.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
@@ -30,6 +31,7 @@ export class Coordinator {
   readonly classic: ClassicRequests
   readonly topicSync: TopicSync
   readonly lagSamples: LagSamples
+  readonly kafkaExpiry: BackgroundTask
 
   constructor(leadership: ShardLeadership) {
     this.leadership = leadership
@@ -43,7 +45,7 @@ export class Coordinator {
     this.lagSamples = new LagSamples(leadership, this.lookahead)
     new DeadLetters(leadership).start()
     refillBacklogs(leadership)
-    expireKafkaGroups(leadership)
+    this.kafkaExpiry = expireKafkaGroups(leadership)
     proposeTicks(leadership)
   }
 }

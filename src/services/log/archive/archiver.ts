@@ -1,4 +1,4 @@
-import { hasCode } from '../../../base/errors.ts'
+import { hasCode, messageWithHint } from '../../../base/errors.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { archiveWithinMsOf, localRetentionOf } from '../../../base/topic-settings.ts'
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
@@ -71,7 +71,7 @@ export class Archiver {
       backlogBytes: this.#backlogBytes,
       backlogMs,
       overdueMs: backlogMs && Math.max(0, backlogMs - this.#withinMs),
-      problem: damage ? `${damage.message} ${damage.hint}` : (this.#task.problem ?? this.upkeep.problem),
+      problem: damage ? messageWithHint(damage) : (this.#task.problem ?? this.upkeep.problem),
       isDamaged: damage !== undefined,
     }
   }

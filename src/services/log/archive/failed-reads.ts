@@ -1,4 +1,4 @@
-import type { SynodError } from '../../../base/errors.ts'
+import { messageWithHint, type SynodError } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -23,10 +23,6 @@ interface Failure extends Omit<FailedRead, 'partition'> {
   readonly atMs: number
 }
 
-export function reasonOf({ message, hint }: SynodError): string {
-  return hint === undefined ? message : `${message} ${hint}`
-}
-
 /** The offsets at which reads of the archive have lately failed at this broker. They explain why a consumer group makes no progress. */
 export class FailedReads {
   readonly #nowMs: () => number
@@ -40,7 +36,7 @@ export class FailedReads {
   add(group: GroupId, offset: number, error: SynodError): void {
     const key = `${group} ${offset}`
     this.#failures.delete(key)
-    this.#failures.set(key, { group, offset, reason: reasonOf(error), atMs: this.#nowMs() })
+    this.#failures.set(key, { group, offset, reason: messageWithHint(error), atMs: this.#nowMs() })
     if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value!)
   }
 

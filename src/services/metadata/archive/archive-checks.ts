@@ -1,5 +1,5 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import { configError, hasCode, SynodError } from '../../../base/errors.ts'
+import { configError, hasCode, messageWithHint, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import {
@@ -147,7 +147,7 @@ export class ArchiveChecks implements ArchiveAdmin {
       if (!hasCode(error, 'archive-unavailable')) throw error
       return {
         target: target.name,
-        problem: probe === null ? `${error.message} ${error.hint ?? ''}`.trim() : error.message,
+        problem: probe === null ? messageWithHint(error) : error.message,
       }
     }
   }

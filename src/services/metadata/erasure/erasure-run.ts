@@ -1,5 +1,5 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { messageWithHint, SynodError } from '../../../base/errors.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import { isInternalTopic } from '../../../base/topic.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -124,7 +124,7 @@ export class ErasureRun {
           )
         } catch (error) {
           if (!(error instanceof SynodError)) throw error
-          return `Partition ${partition} of '${topic.name}' cannot be rewritten. ${error.message} ${error.hint ?? ''}`.trim()
+          return `Partition ${partition} of '${topic.name}' cannot be rewritten. ${messageWithHint(error)}`
         }
       },
     )

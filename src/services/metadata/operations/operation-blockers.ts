@@ -1,5 +1,5 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { messageWithHint, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { majority } from '../../../base/majority.ts'
 import type { Operation } from '../port/operation.ts'
@@ -98,7 +98,7 @@ export function whyWaiting(operation: Operation, view: LiveView): string | undef
   // Skip erasures: the controller stores the reason why they wait in the operation itself.
   if (state !== 'running' || subject.kind === 'erase') return undefined
   const absent = subject.kind === 'rebalance' ? missingBroker(view) : undefined
-  if (absent !== undefined) return `The operation is waiting. ${absent.message} ${absent.hint}`
+  if (absent !== undefined) return `The operation is waiting. ${messageWithHint(absent)}`
   for (const { name, partitions } of topicsOf(operation, view.metadata)) {
     for (const placement of partitions) {
       if (!isConcerned(placement, operation, view.metadata)) continue
@@ -106,7 +106,7 @@ export function whyWaiting(operation: Operation, view: LiveView): string | undef
         subject.kind === 'replace-store'
           ? missingMajority(name, placement, without(subject.broker, view))
           : (missingMajority(name, placement, view) ?? missingTarget(name, placement, view))
-      if (missing !== undefined) return `The operation is waiting. ${missing.message} ${missing.hint}`
+      if (missing !== undefined) return `The operation is waiting. ${messageWithHint(missing)}`
     }
   }
   return undefined

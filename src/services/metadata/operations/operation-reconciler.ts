@@ -1,4 +1,4 @@
-import { hasCode } from '../../../base/errors.ts'
+import { hasCode, messageWithHint } from '../../../base/errors.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import type { BrokerId, ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -224,7 +224,7 @@ export class OperationReconciler {
         await reserveMove(this.#host, topic.name, placement, change.target)
       } catch (error) {
         if (!hasCode(error, 'not-enough-brokers')) throw error
-        return `The operation is waiting. ${error.message} ${error.hint}`
+        return `The operation is waiting. ${messageWithHint(error)}`
       }
       // The plan is valid only for the configuration that it was computed from.
       if (metadata.partition(change.group)?.placement.configuration === placement.configuration)

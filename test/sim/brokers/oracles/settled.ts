@@ -162,7 +162,10 @@ export function whyNotIdle(context: BrokersContext, spareTimerCount = 0): string
     const sweeps = process.composition.node.metadata.topic('_synod.transactions') === undefined ? 0 : 1
     // A broker follows the leadership of each shard of schedules, and its leader waits for the next due time.
     const shards = process.composition.node.metadata.topic(SCHEDULES_TOPIC)?.partitions.length ?? 0
-    const spare = sweeps + 2 * shards + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
+    // A coordinator looks for abandoned Kafka groups once more after the last one is gone.
+    const coordinators = process.composition.services.provided?.coordinators.all() ?? []
+    const expiries = coordinators.filter(({ kafkaExpiry }) => kafkaExpiry.isScheduled).length
+    const spare = sweeps + expiries + 2 * shards + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
     if (process.clock.timerCount > TIMERS_MAX + spare + spareTimerCount)
       return `broker ${broker.id} has ${process.clock.timerCount} timers`
     if (process.store.isSyncing) return `broker ${broker.id} writes`

@@ -1,4 +1,5 @@
 import { addToSum } from '../../../../base/collections.ts'
+import type { BackgroundTask } from '../../../../base/time/background-task.ts'
 import { trustedInMs } from '../../../log/retention/checkpoint-ages.ts'
 import { isAbandoned, isShortLived, mayExpire } from '../../machine/kafka/expiry.ts'
 import { BYTES_UNRESERVED } from '../../machine/kafka/state.ts'
@@ -20,7 +21,7 @@ const GROUPS_PER_ENTRY = 200
 const WARNING_PAUSE_MS = 10 * 60_000
 
 /** Removes the groups that Kafka's consumers have abandoned (../../machine/kafka/DESIGN.md#expiry). Without such groups, it has no timer. */
-export function expireKafkaGroups(leadership: ShardLeadership): void {
+export function expireKafkaGroups(leadership: ShardLeadership): BackgroundTask {
   const { machine, host, clock } = leadership
   let warnedAtMs = -Infinity
   const task = host.tasks.add({
@@ -50,6 +51,7 @@ export function expireKafkaGroups(leadership: ShardLeadership): void {
     if (size > before && (kafkaChanged !== undefined || [...changed].some(mayExpire))) task.wake(CHECK_MS.min)
   })
   if (machine.groups().some(mayExpire)) task.wake(CHECK_MS.min)
+  return task
 }
 
 /** A number that rises when a group or a row of a Kafka group is added. */

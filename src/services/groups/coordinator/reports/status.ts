@@ -1,6 +1,6 @@
 // Combines the state of a group with the logs that it consumes.
 import { mapConcurrently } from '../../../../base/collections.ts'
-import { ignoreExpected } from '../../../../base/errors.ts'
+import { hasCode, ignoreExpected, messageWithHint } from '../../../../base/errors.ts'
 import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { FailedRead } from '../../../log/archive/failed-reads.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
@@ -15,7 +15,7 @@ import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
-import { awaitedFailure, damageAt } from './unreadable.ts'
+import { awaitedFailure } from './unreadable.ts'
 import { verdictOf } from './verdict.ts'
 import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 
@@ -156,7 +156,9 @@ async function readOldest(
     let oldestAtMs: number | undefined
     if (own !== undefined && offset !== undefined && view.highWatermark !== undefined)
       oldestAtMs = await appendedAtMs(leadership, topic, own, offset).catch((error: unknown) => {
-        failedReads.push(...damageAt({ partition, offset }, error))
+        // Other errors pass soon, or have their own health state.
+        if (hasCode(error, 'replica-damaged'))
+          failedReads.push({ partition, offset, reason: messageWithHint(error) })
         return ignoreExpected(error)
       })
     partitions[partition] = { ...view, oldestAtMs }

@@ -1,18 +1,11 @@
 // Finds the record that holds up a group because no broker can read it.
-import { hasCode } from '../../../../base/errors.ts'
-import { reasonOf, type FailedRead } from '../../../log/archive/failed-reads.ts'
+import type { FailedRead } from '../../../log/archive/failed-reads.ts'
 import { READ_TIMEOUT_MS } from '../../../log/partition-log.ts'
 import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
-import type { RecordId } from '../../port/status.ts'
 import type { ShardLeadership } from '../leadership.ts'
 import { momentOf } from './record-list.ts'
-
-/** Describes a failure of the coordinator's own read, if the record is damaged. Other errors pass soon, or have their own health state. */
-export function damageAt(record: RecordId, error: unknown): FailedRead[] {
-  return hasCode(error, 'replica-damaged') ? [{ ...record, reason: reasonOf(error) }] : []
-}
 
 /** The first of these failures that concerns the next record of a partition, or one that the group has begun and not finished. */
 export function awaitedFailure(
