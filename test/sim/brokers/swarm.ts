@@ -66,6 +66,8 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly administerEveryMs: number
   /** Gives each create request a unique `maxLagMs`, so that a topic shows which request created it. */
   readonly tagsCreates: boolean
+  /** The chance that the controller's reply is lost after it has created a topic. Broken lanes seldom hit that moment. */
+  readonly lostCreationRate?: number
   readonly partitionsMax: number
   readonly maxLagSlots: number
   readonly maxLagMs: number

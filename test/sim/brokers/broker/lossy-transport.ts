@@ -7,7 +7,11 @@ import {
   type HttpTransportOptions,
 } from '../../../../src/replication/transport/http-transport.ts'
 import type { LaneTuning } from '../../../../src/replication/transport/lanes/lane-context.ts'
-import { PeerUnreachable, type TransportHandlers } from '../../../../src/replication/transport/transport.ts'
+import {
+  PeerLost,
+  PeerUnreachable,
+  type TransportHandlers,
+} from '../../../../src/replication/transport/transport.ts'
 import { MEMORY_LANE_TUNING } from '../../../support/memory/sockets.ts'
 import { describeMessage, digestMessage } from '../../harness/describe.ts'
 import { TRACED } from '../../harness/trace.ts'
@@ -56,9 +60,17 @@ export class LossyTransport extends HttpTransport {
   }
 
   override request(...call: Parameters<HttpTransport['request']>): Promise<Uint8Array> {
-    return this.#hidesStore
-      ? Promise.reject(new PeerUnreachable('No lane is open yet.'))
-      : super.request(...call)
+    if (this.#hidesStore) return Promise.reject(new PeerUnreachable('No lane is open yet.'))
+    const {
+      isHealed,
+      swarm: { lostCreationRate },
+    } = this.#context
+    if (isHealed || lostCreationRate === undefined) return super.request(...call)
+    return super.request(...call).then((reply) => {
+      if (Buffer.from(reply).includes('"created":true') && this.#options.clock.random() < lostCreationRate)
+        throw new PeerLost('The simulator has lost the reply.')
+      return reply
+    })
   }
 
   #unreliably(send: () => void): void {

@@ -105,7 +105,7 @@ export class Clients {
       const topic = await broker.ask(({ topics }) => topics.find(name, { linearizable }))
       this.topicOracle.found(name, topic, { startMs, endMs: queue.nowMs }, by)
       if (topic !== undefined && this.context.swarm.tagsCreates)
-        this.topicOracle.createdBy(topic.config.maxLagMs, topic.id)
+        this.topicOracle.createdBy(topic.config.maxLagMs, topic)
       return topic
     } catch (error) {
       rejectionOf(error)

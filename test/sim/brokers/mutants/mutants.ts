@@ -257,13 +257,13 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'forgets-requests',
     about: 'A retried create or alter is recognized only if the topic has not changed since.',
-    firstSeed: 294,
     swarm: {
       ...FAST_IO,
       brokerCount: 3,
       administratorCount: 5,
       administerEveryMs: 30,
-      laneBreakEveryMs: 10,
+      faultPhaseMs: 5_000,
+      lostCreationRate: 0.5,
       tagsCreates: true,
     },
     install: () => replaced(RequestHistory.prototype, 'find', () => () => undefined),

@@ -1,4 +1,4 @@
-import type { TopicId } from '../../../../src/base/ids.ts'
+import type { GroupId, TopicId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { IDS_SKIPPED } from '../../../../src/broker/recovery/survivor-calls.ts'
 import type { Judge } from '../../harness/judge.ts'
@@ -41,7 +41,7 @@ export class TopicOracle {
   readonly #creationCounts = new Map<string, number>()
   /** The number of alter requests that may have succeeded, by name. */
   readonly #alterationCounts = new Map<string, number>()
-  readonly #idsByRequest = new Map<number, TopicId>()
+  readonly #groupsByRequest = new Map<number, GroupId>()
   readonly #createdIds = new Set<TopicId>()
 
   constructor(judge: Judge) {
@@ -59,11 +59,12 @@ export class TopicOracle {
     this.#note(topic, endMs, isNew ? startMs : 0)
   }
 
-  /** One request creates at most one topic, however often brokers retry it. */
-  createdBy(request: number, id: TopicId): void {
-    const first = this.#idsByRequest.get(request) ?? id
-    this.#idsByRequest.set(request, first)
-    this.#judge.demand(first === id, 'metadata', () => `one request created the topics ${first} and ${id}`)
+  /** One request creates at most one topic, however often brokers retry it. A second one would have the same id, but other Paxos groups. */
+  createdBy(request: number, { id, partitions }: Topic): void {
+    const { group } = partitions[0]!
+    const first = this.#groupsByRequest.get(request) ?? group
+    this.#groupsByRequest.set(request, first)
+    this.#judge.demand(first === group, 'metadata', () => `one request created topic ${id} twice`)
   }
 
   /** Records a create request with an unknown outcome. */
