@@ -34,6 +34,8 @@ export interface Target {
   readonly replicationFactor: number | undefined
   /** How long a run waits for progress, if `PATIENCE_MS` is too short for this world. */
   readonly patienceMs?: number
+  /** The address at which the brokers reach the receivers of webhooks. Default: loopback. */
+  readonly receiverAddress?: string
   /** Starts no new fault until `ended` settles. The simulator needs no such pause, because its faults end by themselves. */
   pauseFaults?(ended: Promise<void>): void
   /** Whether an injected fault explains the text of an 'archive-damaged'. */

@@ -7,9 +7,13 @@ import { processOptionsFor } from '../../support/served-broker.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { invariant } from '../../../src/base/invariant.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
-import { TestCertificates } from '../../support/tls/certificates.ts'
+import { within } from '../../support/eventually.ts'
+import { CLIENT_ADDRESS } from '../../support/hosts/namespaces.ts'
+import type { Random } from '../../support/random.ts'
+import { LOCALHOST, TestCertificates } from '../../support/tls/certificates.ts'
 import { closeCluster } from './credentials.ts'
 import { ShimmedDisk } from './disk/disk-shim.ts'
+import type { Machine } from './machine.ts'
 import type { LinkFault } from './network/link.ts'
 import { Network } from './network/network.ts'
 
@@ -22,6 +26,7 @@ interface Broker {
   readonly logFile: string
   /** Undefined if the cluster runs without the disk shim. */
   readonly disk: ShimmedDisk | undefined
+  readonly machine: Machine | undefined
   readonly dataFolder: string
   /** The broker may exit because its disk is failing. */
   mayFail: boolean
@@ -36,12 +41,15 @@ interface Broker {
 const DISK_FAILED_EXIT_CODE = 73
 /** Signals with which LevelDB crashes on corrupt files. */
 const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']
+const LISTENING_MS_MAX = 5_000
 
 export interface ChaosClusterOptions {
   readonly folder: string
   readonly brokers: number
   /** The library that injects disk faults. */
   readonly diskShim?: string | undefined
+  /** One for each broker. Without them, the brokers share this machine's loopback address, disk and clock. */
+  readonly machines?: readonly Machine[] | undefined
   /** TLS on both ports, and a key for all clients of this process. */
   readonly isSecure?: boolean
   /** The brokers bypass the proxies, which saves CPU time. Network faults then have no effect. */
@@ -62,20 +70,28 @@ export interface UnexpectedEnd {
 }
 
 /**
- * Brokers as real `synod serve` processes. The seeds and the metadata contain the address of each broker's proxy, so
- * all traffic between brokers is subject to network faults. Clients connect directly.
+ * Brokers as real `synod serve` processes. Unless they have their own machines, the seeds and the metadata contain the address of each
+ * broker's proxy, so that all traffic between brokers is subject to network faults. Clients connect directly.
  */
 export class ChaosCluster {
   readonly unexpectedEnds: UnexpectedEnd[] = []
   readonly #brokers: readonly Broker[]
-  readonly #network: Network
+  /** The proxies. Undefined if the brokers have their own machines. */
+  readonly #network: Network | undefined
   readonly #holdsSinceMs = new Map<number, number>()
   readonly #secret = randomBytes(32).toString('hex')
   #isOver = false
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const ports = await freePorts(4 * options.brokers, '127.0.0.1', new Set())
-    const certificates = options.isSecure === true ? await TestCertificates.create(options.folder) : undefined
+    const subject = {
+      ...LOCALHOST,
+      ...(options.machines && { ip: options.machines.map(({ host }) => host.address) }),
+    }
+    const certificates =
+      options.isSecure === true
+        ? await TestCertificates.create(options.folder, undefined, subject)
+        : undefined
     const cluster = new ChaosCluster(options, ports, certificates)
     try {
       await Promise.all(cluster.ids.map((id) => cluster.launch(id)))
@@ -93,7 +109,8 @@ export class ChaosCluster {
       folder,
       brokers: count,
       diskShim,
-      isDirect = false,
+      machines,
+      isDirect = machines !== undefined,
       hasKafkaPort = false,
       domains,
       flags = {},
@@ -108,10 +125,14 @@ export class ChaosCluster {
       cert: readFileSync(certificates.certFile, 'utf8'),
       key: readFileSync(certificates.keyFile, 'utf8'),
     }
-    this.#network = new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1), tls })))
-    const seeds = ids.map((id) => `${id}=127.0.0.1:${port(id, isDirect ? 1 : 2)}`).join(',')
+    const address = (id: number): string => machines?.[id - 1]?.host.address ?? '127.0.0.1'
+    this.#network = machines
+      ? undefined
+      : new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1), tls })))
+    const seeds = ids.map((id) => `${id}=${address(id)}:${port(id, isDirect ? 1 : 2)}`).join(',')
     this.#brokers = ids.map((id) => {
-      const dataFolder = join(folder, `broker-${id}`)
+      const machine = machines?.[id - 1]
+      const dataFolder = machine?.dataFolder ?? join(folder, `broker-${id}`)
       mkdirSync(dataFolder, { recursive: true })
       const settings = {
         '--broker-id': String(id),
@@ -119,28 +140,28 @@ export class ChaosCluster {
         '--public-port': String(port(id, 0)),
         '--internal-port': String(port(id, 1)),
         '--seeds': seeds,
-        '--webhooks-allow': 'loopback',
+        '--webhooks-allow': machine ? CLIENT_ADDRESS : 'loopback',
+        ...(machine && { '--public-host': address(id), '--internal-host': address(id) }),
         ...(hasKafkaPort && { '--kafka-port': String(port(id, 3)) }),
         ...(domains && { '--failure-domain': domains[id - 1]! }),
         ...flags,
       }
       return {
         id,
-        url: `${tls ? 'https' : 'http'}://127.0.0.1:${port(id, 0)}`,
-        kafkaAddress: `127.0.0.1:${port(id, 3)}`,
+        url: `${tls ? 'https' : 'http'}://${address(id)}:${port(id, 0)}`,
+        kafkaAddress: `${address(id)}:${port(id, 3)}`,
         args: [
           ...processOptionsFor(Object.entries(settings).flat()).execArgv,
           main,
           'serve',
           '--ready-json',
           ...Object.entries(settings).flat(),
+          ...(machine ? ['--insecure', ...(tls ? [] : ['--insecure-plaintext'])] : []),
           ...(certificates ? [...certificates.flags('public'), ...certificates.flags('internal')] : []),
         ],
         logFile: join(folder, `broker-${id}.log`),
-        disk:
-          diskShim === undefined
-            ? undefined
-            : new ShimmedDisk(diskShim, join(folder, `disk-${id}`), dataFolder),
+        disk: diskShim === undefined ? undefined : new ShimmedDisk(diskShim, join(folder, `shim-${id}`)),
+        machine,
         dataFolder,
         mayFail: false,
         isDamaged: false,
@@ -183,11 +204,19 @@ export class ChaosCluster {
     this.#holdsSinceMs.set(id, performance.now())
     const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
     const log = openSync(broker.logFile, 'a')
-    const child = spawn(process.execPath, broker.args, {
+    const { machine, disk } = broker
+    const [program, ...args] = machine?.host.command(process.execPath, ...broker.args) ?? [
+      process.execPath,
+      ...broker.args,
+    ]
+    const libraries = [disk, machine].flatMap((each) => each?.environment['LD_PRELOAD'] ?? [])
+    const child = spawn(program, args, {
       env: {
         ...processOptionsFor(broker.args).env,
         ...Object.fromEntries(others),
-        ...broker.disk?.environment,
+        ...disk?.environment,
+        ...machine?.environment,
+        ...(libraries.length > 0 && { LD_PRELOAD: libraries.join(':') }),
         SYNOD_CLUSTER_SECRET: this.#secret,
       },
       stdio: ['pipe', 'pipe', log],
@@ -197,13 +226,13 @@ export class ChaosCluster {
     broker.child = child
     child.once('exit', (code, signal) => {
       broker.child = undefined
-      if (!this.#isOver) this.#network.refuse(id).catch(() => undefined)
+      if (!this.#isOver) this.#network?.refuse(id).catch(() => undefined)
       const isOfDisk = (broker.mayFail || broker.isDamaged) && code === DISK_FAILED_EXIT_CODE
       const isOfDamage = broker.isDamaged && DAMAGE_SIGNALS.includes(signal)
       if (!this.#isOver && !child.killed && !isOfDisk && !isOfDamage)
         this.unexpectedEnds.push({ broker: id, reason: `exit code ${code}, signal ${signal}` })
     })
-    await this.#network.open(id)
+    await this.#network?.open(id)
   }
 
   /** Restarts a broker that has exited, unless a fault is keeping it down. */
@@ -235,6 +264,31 @@ export class ChaosCluster {
     trySignal(this.#broker(id).child?.pid, 'SIGCONT')
   }
 
+  /** Rejects if the broker's public port does not answer within a few seconds. */
+  async untilListening(id: number): Promise<void> {
+    const signal = AbortSignal.timeout(LISTENING_MS_MAX)
+    await within(LISTENING_MS_MAX, async () => (await fetch(`${this.urlOf(id)}/livez`, { signal })).text())
+  }
+
+  get hasMachines(): boolean {
+    return this.#network === undefined
+  }
+
+  /** Requires a cluster that was started with machines. */
+  machine(id: number): Machine {
+    const { machine } = this.#broker(id)
+    invariant(machine !== undefined, `Broker ${id} has no machine of its own.`)
+    return machine
+  }
+
+  /** The brokers stop at the same moment, and lose what they have not synced. They stay down until `launch` is called. */
+  async cutPower(ids: readonly number[], random: Random): Promise<void> {
+    for (const id of ids) this.pause(id)
+    for (const id of ids) this.machine(id).cutPower(random)
+    await Promise.all(ids.map((id) => this.end(id, 'SIGKILL')))
+    for (const id of ids) await this.machine(id).disk.remount()
+  }
+
   /** Requires a cluster that was started with the shim. */
   disk(id: number): ShimmedDisk {
     const { disk } = this.#broker(id)
@@ -252,12 +306,12 @@ export class ChaosCluster {
     this.#broker(id).isDamaged = true
   }
 
-  inject(from: number, to: number, fault: LinkFault): Promise<void> {
-    return this.#network.inject(from, to, fault)
-  }
-
-  repair(from: number, to: number, fault: LinkFault): Promise<void> {
-    return this.#network.repair(from, to, fault)
+  /** Disturbs the traffic in one direction. Returns a function that ends the fault. */
+  async inject(from: number, to: number, fault: LinkFault): Promise<() => Promise<void> | void> {
+    const network = this.#network
+    if (network === undefined) return this.machine(to).disturbFrom(this.machine(from), fault)
+    await network.inject(from, to, fault)
+    return () => network.repair(from, to, fault)
   }
 
   /** Invariant violations in the brokers' logs, such as diverged replicas. Disk damage does not excuse them. */
@@ -287,7 +341,7 @@ export class ChaosCluster {
     process.off('exit', this.#killAll)
     for (const id of this.ids) this.resume(id)
     await Promise.all(this.ids.map((id) => this.end(id, 'SIGKILL')))
-    await this.#network.close()
+    await this.#network?.close()
   }
 
   readonly #killAll = (): void => {

@@ -3,6 +3,7 @@ import { damage, type DamageNotes } from './disk/damage.ts'
 import { invariant } from '../../../src/base/invariant.ts'
 import { Random } from '../../support/random.ts'
 import type { DiskMode } from './disk/disk-shim.ts'
+import { cutAll, cutOne } from './disk/power-cut.ts'
 import { call, json } from '../../system/api.ts'
 import type { LinkFault } from './network/link.ts'
 import type { Fault } from './schedule.ts'
@@ -37,10 +38,15 @@ export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): 
         return Promise.resolve()
       }
     case 'power-cut-one':
+      return cutOne(cluster, first!, new Random(amount))
     case 'power-cut-all':
-      await Promise.all(brokers.map((id) => cluster.end(id, 'SIGKILL')))
-      for (const id of brokers) cluster.disk(id).cutPower(new Random(amount).fork(`broker ${id}`))
-      return async () => void (await Promise.all(brokers.map((id) => cluster.launch(id))))
+    case 'power-cut-damage':
+      invariant(load.damage !== undefined, 'Disk damage must be tracked.')
+      return cutAll(cluster, fault, load.damage)
+    case 'vanish':
+      return promised(cluster.machine(first!).host.vanish())
+    case 'wrong-clock':
+      return promised(cluster.machine(first!).shiftClock(amount))
     case 'disk-error':
       return failDisk(cluster, first!)
     case 'disk-slow':
@@ -48,7 +54,7 @@ export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): 
     case 'disk-hang':
       return injectDiskFault(cluster, first!, { kind: 'hang' })
     case 'disk-full':
-      return injectDiskFault(cluster, first!, { kind: 'full' })
+      return promised(cluster.machine(first!).fillDisk())
     case 'flip-bits':
     case 'truncate-file':
     case 'wipe-disk':
@@ -117,18 +123,19 @@ async function inject(
   pairs: readonly Pair[],
   fault: LinkFault,
 ): Promise<() => Promise<void>> {
-  await Promise.all(pairs.map(([from, to]) => cluster.inject(from, to, fault)))
+  const repairs = await Promise.all(pairs.map(([from, to]) => cluster.inject(from, to, fault)))
   return async () => {
-    await Promise.all(pairs.map(([from, to]) => cluster.repair(from, to, fault)))
+    await Promise.all(repairs.map(async (repair) => repair()))
   }
 }
 
 function injectDiskFault(cluster: ChaosCluster, id: number, mode: DiskMode): () => Promise<void> {
   cluster.disk(id).behave(mode)
-  return () => {
-    cluster.disk(id).behave({ kind: 'sound' })
-    return Promise.resolve()
-  }
+  return promised(() => cluster.disk(id).behave({ kind: 'sound' }))
+}
+
+function promised(end: () => void): () => Promise<void> {
+  return async () => end()
 }
 
 /** The broker exits at its next write. It is then restarted on a working disk. */

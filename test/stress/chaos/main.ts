@@ -2,13 +2,20 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { FILE_SYSTEMS } from '../../support/hosts/loop-disk.ts'
+import { canCreateNamespaces, enterPrivateNamespaces } from '../../support/hosts/namespaces.ts'
 import { buildDiskShim } from './disk/disk-shim.ts'
+import { Machine, MACHINE_PROGRAMS } from './machine.ts'
 import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
-import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
+import { FAULT_KINDS, MACHINE_KINDS } from './schedule.ts'
 
-const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--kafka] [--workload] [--secure] [--keep]
+const USAGE = `npm run stress -- chaos [--minutes 5 | --power-cuts N] [--fs ext4|xfs | --loopback] [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--kafka] [--workload] [--secure] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
+With root, each broker gets a network namespace, a file system and a clock of its own.
+--power-cuts cuts the power of all brokers N times in quick succession, and damages a file of one after half of the cuts.
+--fs gives all brokers this file system. By default, they take turns.
+--loopback runs as it does without root: through proxies, which can also delay a link.
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
 --groups adds consumer groups, and kills and freezes their workers, members and coordinators.
 --kafka adds Kafka's producers and readers.
@@ -23,6 +30,9 @@ async function main(): Promise<number> {
       brokers: { type: 'string', default: '3' },
       partitions: { type: 'string', default: '12' },
       'retention-s': { type: 'string', default: '60' },
+      'power-cuts': { type: 'string' },
+      fs: { type: 'string' },
+      loopback: { type: 'boolean', default: false },
       only: { type: 'string' },
       groups: { type: 'boolean', default: false },
       kafka: { type: 'boolean', default: false },
@@ -41,7 +51,11 @@ async function main(): Promise<number> {
   ].map(Number) as [number, number, number, number, number]
   const kinds = values.only?.split(',').flatMap((name) => FAULT_KINDS.filter((kind) => kind === name))
   const areKindsKnown = kinds?.length === values.only?.split(',').length
+  const cutCount = values['power-cuts'] === undefined ? undefined : Number(values['power-cuts'])
+  const types = FILE_SYSTEMS.filter((type) => type === (values.fs ?? type))
   if (
+    types.length === 0 ||
+    (cutCount !== undefined && !(Number.isInteger(cutCount) && cutCount > 0)) ||
     !areKindsKnown ||
     !(minutes > 0) ||
     !(brokers >= 2 && brokers <= 7) ||
@@ -52,13 +66,19 @@ async function main(): Promise<number> {
     console.error(USAGE)
     return 2
   }
+  const hasMachines =
+    cutCount !== undefined || values.fs !== undefined || (!values.loopback && canCreateNamespaces())
+  if (hasMachines) await enterPrivateNamespaces(MACHINE_PROGRAMS)
+  else
+    console.log(
+      `The brokers share this machine, so these faults, which need root, are skipped: ${MACHINE_KINDS.join(', ')}.`,
+    )
+  const length = cutCount === undefined ? `${minutes} minutes` : `${cutCount} power cuts`
   const folder = mkdtempSync(join(tmpdir(), 'synod-chaos-'))
-  console.log(`seed ${seed}, ${brokers} brokers, ${partitions} partitions, ${minutes} minutes, in ${folder}`)
+  console.log(`seed ${seed}, ${brokers} brokers, ${partitions} partitions, ${length}, in ${folder}`)
   const shim = buildDiskShim(folder)
-  if ('missing' in shim) {
-    console.log(`${shim.missing} Disk faults are skipped.`)
-    if (kinds?.every((kind) => DISK_KINDS.includes(kind)) === true) return 2
-  }
+  if ('missing' in shim) console.log(`${shim.missing} Disk faults are skipped.`)
+  const machines = hasMachines ? await Machine.createAll(folder, brokers, types) : undefined
   const report = await runChaos({
     folder,
     brokers,
@@ -68,6 +88,15 @@ async function main(): Promise<number> {
     durationMs: { min: 2_000, max: 10_000 },
     quietMs: { min: 2_000, max: 6_000 },
     kinds,
+    machines,
+    ...(cutCount !== undefined && {
+      faultsMs: Infinity,
+      episodeCount: cutCount,
+      kinds: kinds ?? ['power-cut-all', 'power-cut-damage'],
+      overlaps: true,
+      durationMs: { min: 0, max: 0 },
+      quietMs: { min: 0, max: 1_000 },
+    }),
     hasGroups: values.groups,
     hasKafkaPort: values.kafka || values.workload,
     hasWorkload: values.workload,
@@ -79,12 +108,15 @@ async function main(): Promise<number> {
     say: (sentence) => console.log(sentence),
   })
   console.log(`\n${showReport(report)}\n`)
+  for (const { disk } of machines ?? []) await disk.unmount()
   if (isClean(report)) {
     if (!values.keep) rmSync(folder, { recursive: true })
     console.log(values.keep ? `Nothing is wrong. The history is ${report.historyPath}.` : 'Nothing is wrong.')
     return 0
   }
-  console.log(`Something is wrong. The history is ${report.historyPath}; data and logs are beside it.`)
+  console.log(
+    `Something is wrong. The history is ${report.historyPath}; the logs, and the data or its disk images, are beside it.`,
+  )
   return 1
 }
 

@@ -3,10 +3,14 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkHistoryFile, HistoryFile } from '../../support/history/history-file.ts'
 import type { Operation, Outcome } from '../../support/history/operation.ts'
+import { CLIENT_ADDRESS } from '../../support/hosts/namespaces.ts'
 import { Random } from '../../support/random.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { startProducers, startReaders } from './load/clients.ts'
+import type { DamageNotes } from './disk/damage.ts'
+import { getsReceipts } from './disk/power-cut.ts'
+import type { Machine } from './machine.ts'
 import { DamagedDisks } from './disk/damaged-disks.ts'
 import { inflict } from './faults.ts'
 import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
@@ -22,9 +26,10 @@ import { Trimmer, type TrimCounts } from './load/trimmer.ts'
 import type { Reader } from './load/readers.ts'
 import {
   DAMAGE_KINDS,
-  DISK_KINDS,
+  MACHINE_KINDS,
   REPLICAS,
   schedule,
+  SHIM_KINDS,
   showFault,
   type Episode,
   type FaultKind,
@@ -38,11 +43,17 @@ export interface ChaosOptions {
   readonly seed: number
   /** Duration of the fault phase. */
   readonly faultsMs: number
+  /** Ends the fault phase after this many episodes, or at the first failure. Each then begins as soon as the cluster has healed. */
+  readonly episodeCount?: number
   /** Duration of one fault. */
   readonly durationMs: { readonly min: number; readonly max: number }
   readonly quietMs: { readonly min: number; readonly max: number }
   /** The kinds of fault to draw from; all if left out. */
   readonly kinds?: readonly FaultKind[] | undefined
+  /** See `ScheduleOptions`. */
+  readonly overlaps?: boolean
+  /** See `ChaosClusterOptions`. */
+  readonly machines?: readonly Machine[] | undefined
   /** The library that injects disk faults. They are skipped without it. */
   readonly diskShim?: string | undefined
   /** Each producer's pause between two operations. */
@@ -96,6 +107,12 @@ class ChaosRun {
   readonly #damagedDisks = new DamagedDisks(REPLICAS)
   /** The next fault waits for these. */
   readonly #pauses: Promise<void>[] = []
+  readonly #notes: DamageNotes = {
+    damagedDisks: this.#damagedDisks,
+    receiptCount: () => [...this.#operations.values()].reduce((sum, { ok }) => sum + ok, 0),
+    say: (sentence) => this.#options.say(sentence),
+    wrong: (sentence) => this.#wrong(sentence),
+  }
   #startMs = 0
 
   constructor(options: ChaosOptions, cluster: ChaosCluster) {
@@ -144,6 +161,7 @@ class ChaosRun {
             kafkaAddresses: kafkaAddresses!,
             key: chaosKey()!,
             replicationFactor: replicas,
+            ...(this.#cluster.hasMachines && { receiverAddress: CLIENT_ADDRESS }),
             patienceMs: WORKLOAD_PATIENCE_MS,
             pauseFaults: (ended) => void this.#pauses.push(ended),
           },
@@ -165,7 +183,7 @@ class ChaosRun {
     let finishing: Promise<ChaosReport['meetings']> | undefined
     let groups: ChaosReport['groups']
     try {
-      await this.#inject(groupLoad)
+      await this.#inject(groupLoad, operator)
       groupLoad?.endFaults()
       finishing = workload?.finish()
       await Promise.all(this.#cluster.ids.map((id) => this.#cluster.launch(id)))
@@ -205,8 +223,8 @@ class ChaosRun {
   }
 
   /** Alternates faults and quiet periods until the time is up. No fault is active afterwards. */
-  async #inject(groupLoad: GroupLoad | undefined): Promise<void> {
-    const { faultsMs, say, durationMs, quietMs, kinds, diskShim } = this.#options
+  async #inject(groupLoad: GroupLoad | undefined, operator: Operator): Promise<void> {
+    const { faultsMs, say, durationMs, quietMs, kinds, overlaps, diskShim, episodeCount } = this.#options
     const startMs = performance.now()
     this.#startMs = startMs
     const episodes = schedule({
@@ -215,8 +233,11 @@ class ChaosRun {
       durationMs,
       quietMs,
       kinds,
+      overlaps,
       without: [
-        ...(diskShim === undefined ? DISK_KINDS : []),
+        ...(diskShim === undefined ? SHIM_KINDS : []),
+        // Many kernels lack netem, so only the proxies delay packets.
+        ...(this.#cluster.hasMachines ? (['delay'] as const) : MACHINE_KINDS),
         ...(this.#options.brokers > REPLICAS ? [] : (['move-replicas'] as const)),
         ...(this.#options.brokers < REPLICAS ? DAMAGE_KINDS : []),
       ],
@@ -228,12 +249,19 @@ class ChaosRun {
       const atS = ((performance.now() - startMs) / 1_000).toFixed(1)
       say(`${atS} s: ${faults.map(showFault).join(' and ')} for ${(episode.durationMs / 1_000).toFixed(1)} s`)
       await this.#suffer({ ...episode, faults })
+      if (episodeCount !== undefined) {
+        await this.#untilWell(operator)
+        if (!(await getsReceipts(this.#notes, HEAL_MS_MAX)))
+          this.#wrong('The producers get no receipts after the fault.')
+        const hasFailed = this.#wrongs.length + this.#cluster.unexpectedEnds.length > 0
+        if (hasFailed || this.#episodes.length === episodeCount) return
+      }
       await Promise.allSettled([pause(episode.quietMs), ...this.#pauses.splice(0)])
     }
   }
 
   async #suffer({ faults, durationMs }: Episode): Promise<void> {
-    const { partitions, say } = this.#options
+    const { partitions } = this.#options
     const startMs = performance.now()
     for (const { kind } of faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + 1)
     const heals = await Promise.all(
@@ -241,7 +269,7 @@ class ChaosRun {
         inflict(this.#cluster, fault, {
           topic: TOPIC,
           partitions,
-          damage: { damagedDisks: this.#damagedDisks, say },
+          damage: this.#notes,
         }),
       ),
     )

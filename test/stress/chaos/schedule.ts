@@ -1,3 +1,4 @@
+import { invariant } from '../../../src/base/invariant.ts'
 import { FILE_DAMAGES, type FileDamage } from '../flips/file-damage.ts'
 import type { Random } from '../../support/random.ts'
 
@@ -16,6 +17,9 @@ const FAULT_WEIGHTS = {
   restart: 2,
   'power-cut-one': 2,
   'power-cut-all': 2,
+  'power-cut-damage': 2,
+  vanish: 2,
+  'wrong-clock': 2,
   'disk-error': 2,
   'disk-slow': 2,
   'disk-hang': 2,
@@ -32,30 +36,45 @@ export type FaultKind = keyof typeof FAULT_WEIGHTS
 export const FAULT_KINDS = Object.keys(FAULT_WEIGHTS) as readonly FaultKind[]
 
 /** Faults that require the disk shim. */
-export const DISK_KINDS: readonly FaultKind[] = [
+export const SHIM_KINDS: readonly FaultKind[] = ['disk-error', 'disk-slow', 'disk-hang']
+
+/** Faults that require a machine for each broker, and so root. */
+export const MACHINE_KINDS: readonly FaultKind[] = [
   'power-cut-one',
   'power-cut-all',
-  'disk-error',
-  'disk-slow',
-  'disk-hang',
+  'power-cut-damage',
   'disk-full',
+  'vanish',
+  'wrong-clock',
 ]
 
 /** Faults that destroy data on one disk, so other replicas must hold it. */
-export const DAMAGE_KINDS: readonly FaultKind[] = Object.keys(FILE_DAMAGES) as FileDamage[]
+export const DAMAGE_KINDS: readonly FaultKind[] = [
+  ...(Object.keys(FILE_DAMAGES) as FileDamage[]),
+  'power-cut-damage',
+]
 
 /** The replication factor. Moving replicas requires more brokers than this. */
 export const REPLICAS = 3
 
-/** Network faults, which can overlap a process fault. */
-const LINK_KINDS: readonly FaultKind[] = ['isolate', 'cut-pair', 'cut-one-way', 'slow-link', 'delay']
+/** Faults of the network and the clock, which can overlap any other. */
+const OVERLAPPING_KINDS: readonly FaultKind[] = [
+  'isolate',
+  'cut-pair',
+  'cut-one-way',
+  'slow-link',
+  'delay',
+  'vanish',
+  'wrong-clock',
+]
 
 export interface Fault {
   readonly kind: FaultKind
   /** The brokers that it hits; for a link, from the first to the second. */
   readonly brokers: readonly number[]
   /**
-   * `delay`: one-way ms. `slow-link`: bytes per second. `disk-slow`: ms per sync. Power cuts, damage and moves: a seed.
+   * `delay`: one-way ms. `slow-link`: bytes per second. `disk-slow`: ms per sync. `wrong-clock`: seconds ahead.
+   * Power cuts, damage and moves: a seed.
    */
   readonly amount: number
 }
@@ -72,8 +91,10 @@ export interface ScheduleOptions {
   readonly ids: readonly number[]
   readonly durationMs: { readonly min: number; readonly max: number }
   readonly quietMs: { readonly min: number; readonly max: number }
-  /** All if left out; otherwise these only, one at a time. */
+  /** All if left out; otherwise these only. */
   readonly kinds?: readonly FaultKind[] | undefined
+  /** Whether a second fault of any kind may overlap the first. Default: only if `kinds` is left out. */
+  readonly overlaps?: boolean | undefined
   /** Kinds that cannot happen here. */
   readonly without?: readonly FaultKind[] | undefined
 }
@@ -82,15 +103,18 @@ const SECOND_FAULT_CHANCE = 0.25
 
 /** An endless, deterministic sequence of episodes. Every kind occurs once before any kind repeats. */
 export function* schedule(options: ScheduleOptions): Generator<Episode, never, void> {
-  const { random, durationMs, quietMs, kinds, without = [] } = options
+  const { random, durationMs, quietMs, kinds, overlaps = kinds === undefined, without = [] } = options
   const possible = (kinds ?? FAULT_KINDS).filter((kind) => !without.includes(kind))
+  invariant(possible.length > 0, 'None of these faults is possible here. Some need root, or more brokers.')
   let deck: FaultKind[] = []
   for (;;) {
     if (deck.length === 0) deck = shuffledKinds(random, possible)
     const first = draw(deck.pop()!, options)
     const faults = [first]
-    if (kinds === undefined && random.chance(SECOND_FAULT_CHANCE))
-      faults.push(draw(random.pick(LINK_KINDS), options))
+    // The guarantees about time need a majority of right clocks.
+    const excluded = first.kind === 'wrong-clock' ? [...without, first.kind] : without
+    if (overlaps && random.chance(SECOND_FAULT_CHANCE))
+      faults.push(draw(random.pick(OVERLAPPING_KINDS.filter((kind) => !excluded.includes(kind))), options))
     yield {
       faults,
       durationMs: random.between(durationMs.min, durationMs.max),
@@ -114,6 +138,7 @@ function draw(kind: FaultKind, { random, ids }: ScheduleOptions): Fault {
     case 'kill-all':
       return { kind, brokers: all, amount: 0 }
     case 'power-cut-all':
+    case 'power-cut-damage':
       return { kind, brokers: all, amount: random.integer(2 ** 31) }
     case 'power-cut-one':
     case 'flip-bits':
@@ -135,6 +160,9 @@ function draw(kind: FaultKind, { random, ids }: ScheduleOptions): Fault {
       return { kind, brokers: pair, amount: Math.round(2_000 * 2 ** random.between(0, 5)) }
     case 'delay':
       return { kind, brokers: one, amount: Math.round(random.between(50, 300)) }
+    case 'wrong-clock':
+      return { kind, brokers: one, amount: random.pick([-1, 1]) * Math.round(10 ** random.between(1, 6)) }
+    case 'vanish':
     case 'kill-one':
     case 'pause-one':
     case 'isolate':
@@ -146,7 +174,7 @@ function draw(kind: FaultKind, { random, ids }: ScheduleOptions): Fault {
   }
 }
 
-function shuffled<T>(items: readonly T[], random: Random): T[] {
+export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const left = [...items]
   const result: T[] = []
   while (left.length > 0) result.push(...left.splice(random.integer(left.length), 1))
@@ -164,6 +192,8 @@ function amountOf(kind: FaultKind, amount: number): string {
       return ` by ${amount} ms`
     case 'slow-link':
       return ` to ${amount} B/s`
+    case 'wrong-clock':
+      return ` by ${amount} s`
     default:
       return ''
   }

@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util'
 import { ChaosCluster } from '../chaos/chaos-cluster.ts'
 import { inflict } from '../chaos/faults.ts'
 import { untilInSync } from '../chaos/final-state.ts'
-import { DAMAGE_KINDS, DISK_KINDS, schedule, showFault } from '../chaos/schedule.ts'
+import { DAMAGE_KINDS, MACHINE_KINDS, schedule, SHIM_KINDS, showFault } from '../chaos/schedule.ts'
 import { within } from '../../support/eventually.ts'
 import { Random } from '../../support/random.ts'
 import { call, json } from '../../system/api.ts'
@@ -149,7 +149,7 @@ async function spoil(cluster: ChaosCluster, random: Random, faultsMs: number): P
     ids: cluster.ids,
     durationMs: DURATION_MS,
     quietMs: QUIET_MS,
-    without: [...DISK_KINDS, ...DAMAGE_KINDS, 'move-replicas'],
+    without: [...SHIM_KINDS, ...MACHINE_KINDS, ...DAMAGE_KINDS, 'move-replicas'],
   })
   for (const { faults, durationMs, quietMs } of episodes) {
     if (performance.now() > endMs) return

@@ -47,6 +47,11 @@ export class Host {
     return this.#drop({ input: `ip saddr ${address}` })
   }
 
+  /** Drops the packets from an address that exceed a rate, and returns a function that ends the fault. */
+  throttleFrom(address: string, bytesPerSecond: number): () => void {
+    return this.#drop({ input: `ip saddr ${address} limit rate over ${bytesPerSecond} bytes/second` })
+  }
+
   /** Drops the packets from and to these addresses, and returns a function that ends the fault. */
   cutFrom(addresses: readonly string[]): () => void {
     const set = `{ ${addresses.join(', ')} }`

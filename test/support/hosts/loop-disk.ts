@@ -43,6 +43,11 @@ export class LoopDisk {
     administer(['xfs_io', '-x', '-c', keepsNames ? 'shutdown -f' : 'shutdown', this.path])
   }
 
+  /** Writes the first bytes of a file to the disk, as the kernel may at any time. */
+  writeBack(file: string, bytes: number): void {
+    administer(['xfs_io', '-c', `sync_range -w -a 0 ${bytes}`, file])
+  }
+
   /** Makes everything on the disk durable. */
   sync(): void {
     administer(['sync', '--file-system', this.path])

@@ -39,7 +39,7 @@ test('faults hit brokers that are there, last as long as allowed, and come one o
     for (const { kind, brokers } of faults) {
       assert.ok(brokers.every((id) => ids.includes(id)))
       assert.equal(new Set(brokers).size, brokers.length)
-      const expected = kind.endsWith('-all')
+      const expected = /-all$|power-cut-damage/.test(kind)
         ? 5
         : /majority|move-replicas/.test(kind)
           ? 3

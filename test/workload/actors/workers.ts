@@ -121,9 +121,10 @@ async function startWebhook(stage: Stage, api: Client['api']): Promise<void> {
       response.writeHead(204).end()
     })
   })
-  await once(receiver.listen({ host: '127.0.0.1', port: 0 }), 'listening')
+  const host = stage.run.target.receiverAddress ?? '127.0.0.1'
+  await once(receiver.listen({ host, port: 0 }), 'listening')
   stage.signal.addEventListener('abort', () => receiver.close().closeAllConnections())
-  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
+  const url = `http://${host}:${(receiver.address() as AddressInfo).port}/`
   const params = { path: { topic, webhook: WEBHOOK } }
   const { maxAttempts, retryMs, maxRetryMs } = GROUP_CONFIG
   const body = { url, from: 'earliest', config: { maxAttempts, retryMs, maxRetryMs } }

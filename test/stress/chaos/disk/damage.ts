@@ -8,7 +8,10 @@ import type { Fault } from '../schedule.ts'
 
 export interface DamageNotes {
   readonly damagedDisks: DamagedDisks
+  /** How many receipts the producers have had so far. */
+  receiptCount(): number
   say(sentence: string): void
+  wrong(sentence: string): void
 }
 
 /** Stops a broker and damages its data folder. Returns a function that restarts it. */
@@ -24,6 +27,8 @@ export async function damage(
   cluster.allowDamage(id)
   await cluster.end(id, kind !== 'wipe-disk' && random.chance(0.5) ? 'SIGTERM' : 'SIGKILL')
   const done = FILE_DAMAGES[kind as FileDamage](folder, random)
+  // Otherwise the next power cut would undo the damage, or add to it.
+  if (cluster.hasMachines) cluster.machine(id).disk.sync()
   say(`  broker ${id}: ${done}`)
   return () => cluster.launch(id)
 }

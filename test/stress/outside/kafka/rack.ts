@@ -47,9 +47,9 @@ export function checkRack(client: 'java' | 'librdkafka'): Promise<CheckOutcome> 
     await scene.without(NEAR, () => flow(FAR[0], 10))
     await scene.until(nearShare)
     for (const fault of [{ delayMs: 1_500 }, { isCut: true }] satisfies LinkFault[]) {
-      for (const id of FAR) await scene.cluster.inject(id, NEAR, fault)
+      const repairs = await Promise.all(FAR.map((id) => scene.cluster.inject(id, NEAR, fault)))
       await flow(FAR[0], 10)
-      for (const id of FAR) await scene.cluster.repair(id, NEAR, fault)
+      for (const repair of repairs) await repair()
       await scene.until(nearShare)
     }
     assertOnceInOrder(
