@@ -21,6 +21,10 @@ const PROGRAMS = {
       'kills, pauses and cuts off real brokers, damages their disks, and checks the history',
     ],
     flips: ['test/stress/flips/main', 'flips bits in every kind of file of real brokers'],
+    sweep: [
+      'test/stress/sweeps/main',
+      'cuts the power after each step on the disk, or damages each region of each file (needs root)',
+    ],
     fuzz: ['test/stress/fuzz/main', 'sends odd bytes, bodies and frames'],
     linearizable: [
       'test/stress/linearizable/main',

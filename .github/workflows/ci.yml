@@ -48,7 +48,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        sections: [simulators, slow-path fuzz, chaos flips linearizable, outside]
+        sections: [simulators, slow-path fuzz, flips linearizable, outside]
+        include:
+          # Namespaces and loop devices need root.
+          - sections: chaos sweeps
+            as: sudo env "PATH=$PATH"
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -57,4 +61,4 @@ jobs:
         with:
           node-version: '20.19'
           cache: npm
-      - run: bash .ci/run --all ${{ matrix.sections }}
+      - run: ${{ matrix.as }} bash .ci/run --all ${{ matrix.sections }}
