@@ -11,6 +11,7 @@ import { within } from '../../support/eventually.ts'
 import { CLIENT_ADDRESS } from '../../support/hosts/namespaces.ts'
 import type { Random } from '../../support/random.ts'
 import { LOCALHOST, TestCertificates } from '../../support/tls/certificates.ts'
+import { call } from '../../system/api.ts'
 import { closeCluster } from './credentials.ts'
 import { ShimmedDisk } from './disk/disk-shim.ts'
 import type { Machine } from './machine.ts'
@@ -41,7 +42,7 @@ interface Broker {
 const DISK_FAILED_EXIT_CODE = 73
 /** Signals with which LevelDB crashes on corrupt files. */
 const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']
-const LISTENING_MS_MAX = 5_000
+const LISTENING_MS_MAX = 90_000
 
 export interface ChaosClusterOptions {
   readonly folder: string
@@ -264,10 +265,12 @@ export class ChaosCluster {
     trySignal(this.#broker(id).child?.pid, 'SIGCONT')
   }
 
-  /** Rejects if the broker's public port does not answer within a few seconds. */
-  async untilListening(id: number): Promise<void> {
-    const signal = AbortSignal.timeout(LISTENING_MS_MAX)
-    await within(LISTENING_MS_MAX, async () => (await fetch(`${this.urlOf(id)}/livez`, { signal })).text())
+  /** Waits until the public port of one of these brokers answers, and returns the milliseconds that this took. */
+  async untilOneListens(ids: readonly number[]): Promise<number> {
+    const startMs = performance.now()
+    const ask = (id: number) => call(this.urlOf(id), '/livez', { signal: AbortSignal.timeout(3_000) })
+    await within(LISTENING_MS_MAX, () => Promise.any(ids.map(ask)))
+    return performance.now() - startMs
   }
 
   get hasMachines(): boolean {

@@ -18,8 +18,8 @@ export interface Kind {
   readonly folder: string
   readonly pattern: RegExp
   /**
-   * Damage it only after a clean shutdown. After a kill, only peers can detect a lost journal tail, and only up to the
-   * last heartbeat (docs/explanation/guarantees.md).
+   * Damage it only after a clean shutdown. After a kill, a truncated log looks like one whose last writes never happened
+   * (docs/explanation/guarantees.md). The chaos test's power cuts and the damage sweep change its bytes after a crash.
    */
   readonly needsStop: boolean
 }

@@ -11,6 +11,7 @@ import { ChaosCluster } from '../chaos/chaos-cluster.ts'
 import { storeIdIn } from '../chaos/disk/damage.ts'
 import { DamagedDisks } from '../chaos/disk/damaged-disks.ts'
 import { Operator } from '../chaos/disk/operator.ts'
+import { CHANCE_MS } from '../chaos/disk/power-cut.ts'
 import { untilInSync } from '../chaos/final-state.ts'
 import { Machine } from '../chaos/machine.ts'
 import { damageRegion, REGION_DAMAGES, regionsIn } from '../flips/regions.ts'
@@ -20,8 +21,6 @@ import { restoreFolder, type Trials } from './trials.ts'
 const [DAMAGED, INTACT, BEHIND] = [1, 2, 3]
 const BROKERS = 3
 const HEAL_MS_MAX = 90_000
-/** How long the first two brokers get to elect a leader and to give an offset away. */
-const CHANCE_MS = 3_000
 
 export async function sweepDamage(
   folder: string,
@@ -69,7 +68,7 @@ async function fill(cluster: ChaosCluster): Promise<Ledger> {
   await append(2_000)
   await untilInSync(cluster.urls, ledger.topic, { replicas: BROKERS, timeoutMs: HEAL_MS_MAX })
   await cluster.end(BEHIND, 'SIGTERM')
-  // The logs of the indexes are never synced, and would be empty after the cut.
+  // A log that is never synced would be empty after the cut, and have no regions.
   cluster.machine(DAMAGED).disk.sync()
   await append(100)
   return ledger
@@ -84,15 +83,13 @@ async function recover(cluster: ChaosCluster, ledger: Ledger, storeId: string | 
   cluster.unexpectedEnds.length = 0
   try {
     for (const id of [DAMAGED, BEHIND]) await cluster.launch(id)
-    await within(HEAL_MS_MAX, () => cluster.untilListening(BEHIND))
-    const early = await within(CHANCE_MS, () => ledger.append(cluster.urlOf(BEHIND))).then(
+    const startMs = await cluster.untilOneListens([BEHIND])
+    const early = await within(CHANCE_MS + startMs, () => ledger.append(cluster.urlOf(BEHIND))).then(
       () => 'went on',
       () => 'waited',
     )
     await cluster.launch(INTACT)
-    await within(HEAL_MS_MAX, async () => {
-      await ledger.append(cluster.urlOf(INTACT))
-    })
+    await within(HEAL_MS_MAX, () => ledger.append(cluster.urlOf(INTACT)))
     await within(HEAL_MS_MAX, async () => {
       const [first, ...others] = await Promise.all(cluster.urls.map((url) => ledger.check(url)))
       for (const other of others) assert.deepEqual(other, first, 'The brokers serve different records.')

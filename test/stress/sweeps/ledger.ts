@@ -48,7 +48,7 @@ export class Ledger {
       )) as unknown as Page
       for (const { offset, text } of page.records) served.set(offset, text)
       if (page.nextOffset >= page.highWatermark) break
-      assert.notEqual(String(page.nextOffset), from, `A read at ${url} stands still at offset ${from}.`)
+      assert.notEqual(String(page.nextOffset), from, `A read at ${url} makes no progress at offset ${from}.`)
       from = String(page.nextOffset)
     }
     const lost = this.#receipts

@@ -1,5 +1,6 @@
 // A power cut in combination with other faults: a broker that is already away, a damaged file, and any order of return.
 import { setTimeout as pause } from 'node:timers/promises'
+import { TORN_WAIT_MS } from '../../../../src/replication/routing/vote-survey.ts'
 import { within } from '../../../support/eventually.ts'
 import { Random } from '../../../support/random.ts'
 import { damageAnyRegion } from '../../flips/regions.ts'
@@ -11,8 +12,9 @@ const AWAY_CHANCE = 2 / 3
 const LATE_CHANCE = 3 / 4
 /** This many receipts show that the running brokers have gone on without the others. */
 const RECEIPTS = 10
-/** The time for those receipts where another fault may rightly prevent them, and where none may. */
-const CHANCE_MS = 5_000
+/** The time for those receipts where another fault may rightly prevent them. A broker that mistakes damage for a torn write votes within it. */
+export const CHANCE_MS = TORN_WAIT_MS + 2_000
+/** The time for them where no fault may prevent them. */
 const DEMAND_MS = 90_000
 
 /** Cuts the power of one broker, whose host then answers no packet. Returns a function that starts it again. */
@@ -58,8 +60,9 @@ export async function cutAll(
     for (const id of first) await cluster.launch(id)
     if (isLastLate) {
       const isOrdinary = damagedDisks.incidents.length === 0
-      await Promise.all(first.map((id) => cluster.untilListening(id).catch(() => {})))
-      const works = await getsReceipts(notes, isOrdinary ? DEMAND_MS : CHANCE_MS)
+      // On a busy machine, elections take longer just as starts do.
+      const startMs = await cluster.untilOneListens(first).catch(() => 0)
+      const works = await getsReceipts(notes, isOrdinary ? DEMAND_MS : CHANCE_MS + startMs)
       const sentence = `${first.join(' and ')} ${works ? 'work' : 'do not work'} before broker ${last} returns`
       if (isOrdinary && !works) notes.wrong(`After a power cut without damage, brokers ${sentence}.`)
       else say(`  brokers ${sentence}`)
