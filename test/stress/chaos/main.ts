@@ -102,8 +102,8 @@ async function main(): Promise<number> {
     hasWorkload: values.workload,
     isSecure: values.secure,
     diskShim: 'library' in shim ? shim.library : undefined,
-    // At their full pace, the plain producers leave the workload hardly any CPU time.
-    producerPauseMs: values.workload ? 400 : 20,
+    // At their full pace, the plain producers leave hardly any CPU time to the workload, or to brokers that keep starting.
+    producerPauseMs: values.workload ? 400 : cutCount === undefined ? 20 : 100,
     retentionMs: retentionS === 0 ? null : Math.ceil(retentionS * 1_000),
     say: (sentence) => console.log(sentence),
   })

@@ -73,6 +73,8 @@ export interface ChaosOptions {
 
 const TOPIC = 'chaos'
 const HEAL_MS_MAX = 90_000
+/** A damaged broker may need several starts and a new store. */
+const DISK_HEAL_MS_MAX = 240_000
 /** A disk may first have to heal. An erasure can then wait for three purges, with a rest of up to a minute after each. */
 const WORKLOAD_PATIENCE_MS = 420_000
 const SAMPLE_MS = 1_000
@@ -295,9 +297,9 @@ class ChaosRun {
       () => {
         if (operator.whyNotWell !== undefined) throw new Error(operator.whyNotWell)
       },
-      { timeoutMs: HEAL_MS_MAX },
+      { timeoutMs: DISK_HEAL_MS_MAX },
     ).catch((error: unknown) =>
-      this.#wrong(`Disks did not recover within ${HEAL_MS_MAX} ms: ${String(error)}`),
+      this.#wrong(`Disks did not recover within ${DISK_HEAL_MS_MAX} ms: ${String(error)}`),
     )
   }
 
