@@ -94,7 +94,11 @@ function rangesOfLog(bytes: Buffer): Ranges {
     [records[0], 'the first record'],
     [records.at(-1), 'the last record'],
   ])
-  const ranges: Ranges = {}
+  const lastSector = Math.floor((bytes.length - 1) / SECTOR_BYTES) * SECTOR_BYTES
+  const ranges: Ranges = {
+    'the last sector': [lastSector, bytes.length],
+    'the sector before the last': [lastSector - SECTOR_BYTES, lastSector],
+  }
   for (const [record, name] of chosen) {
     if (record === undefined) continue
     const [at, end] = record
