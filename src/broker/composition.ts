@@ -136,6 +136,8 @@ export class Composition {
       controller: () => undefined,
       featureLevel: () => undefined,
       brokers: () => [],
+      reachesMajority: () => false,
+      isInMinority: () => false,
       describe: refuse,
       paxos: refuse,
       checkStop: refuse,

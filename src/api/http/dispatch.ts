@@ -195,6 +195,9 @@ export class Dispatcher {
     if (response.destroyed) return
     if (response.headersSent) return void response.destroy()
     setCommonHeaders(response, exchange)
+    // A load balancer can move a client to another broker only with its next connection.
+    if (problem.status >= 500 && this.#gateway.service.isolation.isCutOff)
+      response.setHeader('Connection', 'close')
     if (EVENT_STREAMS.has(exchange.operationId) && sentToEventSource(request, response, problem)) return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')

@@ -69,7 +69,7 @@ export class Gateway {
     const pace = ({ remoteAddress: address = '' }: Socket) =>
       paceUnauthenticated(service, { address, isProbe: false })
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
-    this.#fastPath = new FastPath(this.#dispatcher, this.service.closing, options)
+    this.#fastPath = new FastPath(this.#dispatcher, service, options)
     const broker = String(ports.cluster.broker)
     this.#subscribe = new UpgradeHandler(context, origins)
     this.#server = this.#createServer({

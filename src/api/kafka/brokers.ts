@@ -4,6 +4,8 @@ import type { KafkaCall } from './handler.ts'
 
 /** How long Metadata still lists a dead broker. This is about as long as Kafka does. */
 const LISTED_AFTER_DEATH_MS = 10_000
+/** A broker that is cut off names each of the others for this long in turn, because some of them may really be down. */
+const TURN_MS = 10_000
 
 export interface KafkaNode {
   readonly nodeId: number
@@ -19,11 +21,16 @@ export class KafkaNodes {
   readonly all: readonly KafkaNode[]
   /**
    * The brokers that Metadata lists, including those that died a moment ago. A transactional librdkafka producer hangs forever if its
-   * group's coordinator disappears from the list before it has looked up a new one.
+   * group's coordinator disappears from the list before it has looked up a new one. A broker that is cut off lists all.
    */
   readonly listed: readonly KafkaNode[]
   /** All brokers that have a Kafka port, also dead ones. */
   readonly registered: readonly KafkaNode[]
+  /**
+   * Set while this broker is cut off: one of the brokers that it cannot reach, to name in place of the leaders and coordinators that it
+   * has lost. Naming none would not do, because clients keep asking a broker that responds.
+   */
+  readonly elsewhere: KafkaNode | undefined
   readonly #byId: ReadonlyMap<number, KafkaNode>
   readonly #withKafkaPort: ReadonlySet<number>
   readonly #states: ReadonlyMap<number, MemberStatus['state']>
@@ -45,10 +52,13 @@ export class KafkaNodes {
         : [{ nodeId: id, ...kafka, rack: rackOf(id) }],
     )
     this.registered = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
+    const { isCutOff } = caller.service.isolation
+    const lost = isCutOff ? others.filter(({ nodeId }) => !cluster.reachesMajority([nodeId])) : []
+    this.elsewhere = lost.length === 0 ? undefined : lost[Math.floor(nowMs / TURN_MS) % lost.length]
     // If this broker has never seen another one alive, count the downtime from this process's start (time 0).
     const isRecent = (id: number) =>
       this.isAlive(id) || nowMs - (options.aliveAtMs.get(id) ?? 0) < LISTED_AFTER_DEATH_MS
-    this.listed = this.registered.filter((node) => node === this.self || isRecent(node.nodeId))
+    this.listed = this.registered.filter((node) => isCutOff || node === this.self || isRecent(node.nodeId))
     this.all = this.listed.filter((node) => node === this.self || this.isAlive(node.nodeId))
     this.#byId = new Map(this.all.map((node) => [node.nodeId, node]))
   }

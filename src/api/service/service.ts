@@ -3,6 +3,7 @@ import { FairScheduler } from '../../base/pools/fair-scheduler.ts'
 import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
 import type { Topic } from '../../base/topic.ts'
 import { UsageTable } from '../../services/access/limits/usage.ts'
+import { Isolation } from './isolation.ts'
 import type { ServiceOptions } from './options.ts'
 import type { Ports } from './ports.ts'
 import { Admission } from './resources/admission.ts'
@@ -26,6 +27,7 @@ export class ApiService {
   readonly pools: Pools
   readonly queues = createQueues()
   readonly longRequests: LongRequests
+  readonly isolation: Isolation
   readonly admission: Admission
   readonly sticky = new StickyPartitioner(() => this.admission.isIdle)
   /** The topics that are being created by their first use. */
@@ -43,6 +45,7 @@ export class ApiService {
     this.options = options
     this.pools = createPools(options)
     this.longRequests = new LongRequests(ports)
+    this.isolation = new Isolation(ports, options.timers)
     this.admission = new Admission(options.storingBytesMax)
   }
 
@@ -51,10 +54,11 @@ export class ApiService {
     return this.#closing.signal
   }
 
-  /** Forgets idle callers' usage, and ends work that is overdue or whose credentials have expired. Call it about once per second. */
+  /** Forgets idle callers' usage, and ends work that is overdue, cut off or no longer permitted. Call it about once per second. */
   sweep(): void {
     this.usage.sweep()
     this.longRequests.sweep()
+    this.isolation.sweep()
     this.appends.giveUpOverdue(performance.now())
   }
 

@@ -1,6 +1,7 @@
 import { addToSum } from '../../base/collections.ts'
 import { SynodError } from '../../base/errors.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
+import { majority } from '../../base/majority.ts'
 import type { BrokerLag, BrokerStatus, MemberStatus } from '../../base/status.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { BrokerInfo, Topic } from '../../base/topic.ts'
@@ -15,7 +16,17 @@ export type ClusterStatus = ReturnType<typeof clusterStatus>
 /** The cluster as this broker sees it: members from the metadata, their state from the failure detector. */
 export function clusterStatus(node: Node<Metadata>, survey: Survey) {
   const { metadata, router } = node
+  const reachesMajority = (brokers: readonly BrokerId[]): boolean =>
+    brokers.length > 0 &&
+    brokers.filter((id) => id === node.self.broker || router.calls.routes.isWorking(id)).length >=
+      majority(brokers.length)
   return {
+    reachesMajority,
+    isInMinority() {
+      const voters = node.registry.replica(CONTROLLER_GROUP)?.paxos.configuration.voters ?? []
+      if (voters.length === 0 || reachesMajority(voters.map(({ broker }) => broker))) return false
+      return !reachesMajority(metadata.brokers().map(({ id }) => id))
+    },
     /** The controller, if it is reachable. That check is needed because, without a majority, a replica keeps following a dead leader. */
     controller: () =>
       router.reachesLeader(CONTROLLER_GROUP) ? router.leaderOf(CONTROLLER_GROUP) : undefined,

@@ -104,6 +104,7 @@ test('a stopped leader gets a successor with a higher epoch, and a partition wit
   await cluster.topic('failing')
   const alone = { partitions: 1, replicationFactor: 1, replicas: [[brokerId(1)]], config: {} }
   await cluster.ports.topics.create('alone', alone, BY_OPERATOR)
+  await cluster.ports.topics.create('lost', { ...alone, replicas: [[brokerId(3)]] }, BY_OPERATOR)
   const before = await leadFrom(3, 'failing')
   await cluster.brokers[2]!.stop()
   await eventually(async () => {
@@ -115,14 +116,14 @@ test('a stopped leader gets a successor with a higher epoch, and a partition wit
       [false, false, true],
     )
   })
-  await cluster.brokers[1]!.stop()
   await eventually(async () => {
-    const { errorCode, leaderId, leaderEpoch, isrNodes } = await partitionOf('failing')
+    const { errorCode, leaderId, leaderEpoch, isrNodes } = await partitionOf('lost')
     assert.deepEqual(
       [errorCode, leaderId, leaderEpoch, isrNodes],
       [KAFKA_ERROR.LEADER_NOT_AVAILABLE, -1, -1, []],
     )
   })
+  await cluster.brokers[1]!.stop()
   // No controller can record an epoch now, but this partition still has its majority.
   const { errorCode, leaderId, leaderEpoch } = await partitionOf('alone')
   assert.deepEqual([errorCode, leaderId, leaderEpoch], [0, 1, -1])

@@ -6,6 +6,7 @@ import { CHUNK_OVERHEAD_BYTES } from '../../../base/listener/paced-socket.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
+import type { ApiService } from '../../service/service.ts'
 import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
 import { FREE_BYTES } from '../server/accounted-request.ts'
 import type { TextResponse } from '../server/response.ts'
@@ -14,7 +15,7 @@ import { parseSimpleHead, type SimpleHead } from './simple-head.ts'
 /** The part of `FastPath` that its connections use. */
 export interface FastHost {
   readonly dispatcher: Pick<Dispatcher, 'produceTargetOf' | 'dispatchWhole'>
-  readonly closing: AbortSignal
+  readonly service: Pick<ApiService, 'closing' | 'isolation'>
   textOf(response: TextResponse): string
   /** Reports whether the connection is waiting for its first request, or for the rest of an incomplete request. */
   setWaiting(connection: FastConnection, isWaiting: boolean): void
@@ -131,7 +132,10 @@ export class FastConnection implements WholeRequest {
     this.#bytes = chunk
     this.#filled = chunk.length
     // Leave a client that does not read its responses, or a request during shutdown, to Node's server, which handles both.
-    if (this.#socket.writableNeedDrain || this.#host.closing.aborted || !this.#readHead(chunk)) return false
+    // Only Node's server can close the connection after a response, which sends the client to another broker.
+    const { closing, isolation } = this.#host.service
+    if (closing.aborted || isolation.isCutOff) return false
+    if (this.#socket.writableNeedDrain || !this.#readHead(chunk)) return false
     const length = this.head.text.length + this.head.bodyLength
     if (chunk.length > length) return false
     if (length > FREE_BYTES) {

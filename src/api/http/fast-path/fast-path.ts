@@ -14,7 +14,7 @@ const WAITING_CHECK_MS = 100
 /** Serves simple produce requests without Node's HTTP server. See DESIGN.md. */
 export class FastPath implements FastHost {
   readonly dispatcher: Dispatcher
-  readonly closing: AbortSignal
+  readonly service: FastHost['service']
   readonly #options: GatewayOptions
   readonly #connections = new Set<FastConnection>()
   /** Connections that wait for request bytes. The value is true if the previous periodic check already saw the connection waiting. */
@@ -23,9 +23,9 @@ export class FastPath implements FastHost {
   /** The cached Date and keep-alive headers that end every response head, and the Unix second for which they are valid. */
   #headEnd = { second: 0, text: '' }
 
-  constructor(dispatcher: Dispatcher, closing: AbortSignal, options: GatewayOptions) {
+  constructor(dispatcher: Dispatcher, service: FastHost['service'], options: GatewayOptions) {
     this.dispatcher = dispatcher
-    this.closing = closing
+    this.service = service
     this.#options = options
   }
 

@@ -289,6 +289,8 @@ async function streamRecords(exchange: Exchange, start: ReadStart, format: Strea
     const end = isOver() ? undefined : subscription.endReason
     outgoing.end(end && format.closing({ end, cursor: subscription.cursor }))
   } catch (error) {
+    // Close the connection too, or an EventSource would reconnect over it, and a load balancer could not move it.
+    if (exchange.service.isolation.isCutOff) outgoing.once('finish', () => incoming.socket.end())
     format.fail(exchange, describeError(exchange, error))
   } finally {
     heartbeat.stop()

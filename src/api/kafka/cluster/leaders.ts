@@ -21,6 +21,8 @@ export class KafkaLeaders {
   /** First records a leader for each partition that needs a new one. */
   static async renewed(call: KafkaCall, topics: readonly Topic[]): Promise<KafkaLeaders> {
     const before = new KafkaLeaders(call)
+    // A broker that is cut off reaches no controller that could record a leader.
+    if (before.nodes.elsewhere !== undefined) return before
     const wanted = new Map<GroupId, BrokerId>()
     for (const topic of call.options.isOnlyAddress ? [] : topics)
       for (const placement of topic.partitions) {
@@ -35,7 +37,9 @@ export class KafkaLeaders {
   /** The recorded leader if clients can use it. Otherwise another broker without an epoch, or none if the partition has no majority. */
   of(topic: Topic, { partition, group, replicas }: PartitionPlacement): typeof NO_LEADER {
     const { nodes } = this
-    const { log, namedLeaders } = this.#call.caller.ports
+    const { log, namedLeaders, cluster } = this.#call.caller.ports
+    if (nodes.elsewhere !== undefined && !cluster.reachesMajority(replicas))
+      return { leaderId: nodes.elsewhere.nodeId, leaderEpoch: UNKNOWN }
     const leader = log.leaderOf(topic, partition)
     if (!nodes.hasMajority(replicas, leader)) return NO_LEADER
     const named = this.#call.options.isOnlyAddress ? undefined : namedLeaders.of(group)

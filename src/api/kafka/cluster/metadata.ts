@@ -34,14 +34,16 @@ function partitionsOf(leaders: KafkaLeaders, topic: Topic) {
   return topic.partitions.map((placement) => {
     const { partition, replicas } = placement
     const leader = leaders.of(topic, placement)
+    // A broker that is cut off does not know the state of the replicas.
+    const isElsewhere = leader.leaderId === nodes.elsewhere?.nodeId
     return {
       errorCode: leader === NO_LEADER ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
       partitionIndex: partition,
       ...leader,
       replicaNodes: replicas,
       // Report all live replicas as in sync. Only the leader knows the real set, and asking every leader would be too slow.
-      isrNodes: leader === NO_LEADER ? [] : replicas.filter((id) => nodes.isAlive(id)),
-      offlineReplicas: replicas.filter((id) => !nodes.isAlive(id)),
+      isrNodes: leader === NO_LEADER || isElsewhere ? [] : replicas.filter((id) => nodes.isAlive(id)),
+      offlineReplicas: isElsewhere ? [] : replicas.filter((id) => !nodes.isAlive(id)),
     }
   })
 }
@@ -134,7 +136,7 @@ function clusterOf(
   const { cluster } = caller.ports
   return {
     clusterId: cluster.clusterId,
-    controllerId: nodes.for(cluster.controller()).nodeId,
+    controllerId: (nodes.elsewhere ?? nodes.for(cluster.controller())).nodeId,
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
       ? authorizedOperations(caller, 'cluster')
       : undefined,

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { isLeaderless, SynodError } from '../../../base/errors.ts'
 import { auditError, type AuditSubject } from '../../service/audit.ts'
 import { ClientGone, type Caller } from '../../service/caller.ts'
 import type { KafkaApi, KafkaCall, KafkaClient } from '../handler.ts'
@@ -40,6 +40,10 @@ export class RunningCall implements KafkaCall {
   ): KafkaFailure => {
     if (subject?.changes !== undefined || this.#errorCount++ < REPORTED_ERRORS_MAX)
       this.#report(error, subject)
+    // A client repeats a request that any broker can serve over the connection that it has. For a partition, Metadata moves it.
+    const needsNewConnection = scope !== 'partition' || this.options.isOnlyAddress
+    if (needsNewConnection && isLeaderless(error) && this.caller.service.isolation.isCutOff)
+      this.connection.closeAfterResponse()
     return kafkaFailureOf(error, scope)
   }
 

@@ -31,7 +31,9 @@ const findCoordinator = kafkaApi('FindCoordinator', {
     const nodeOf = async (key: string) => {
       if (keyType === KEY_TYPE.transaction) return transactionCoordinator(call, key)
       // No authorization is needed: knowing the coordinator only saves a forwarding hop, and reveals nothing about the group.
-      return nodes.for((await call.caller.ports.kafkaGroups.leaderOf(key)) ?? nodes.self.nodeId)
+      return (
+        nodes.elsewhere ?? nodes.for((await call.caller.ports.kafkaGroups.leaderOf(key)) ?? nodes.self.nodeId)
+      )
     }
     const scope = keyType === KEY_TYPE.transaction ? 'transaction' : 'group'
     const keys = [...new Set(keysOf(request, call))]

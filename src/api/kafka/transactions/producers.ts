@@ -59,6 +59,8 @@ export function coordinatorFailure(
 /** The broker that FindCoordinator returns for a transactional id. */
 export async function transactionCoordinator(call: KafkaCall, id: string): Promise<KafkaNode> {
   authorizeTransactionalId(call.caller, id)
+  const { elsewhere } = new KafkaNodes(call)
+  if (elsewhere !== undefined) return elsewhere
   const { leader, replicas } = await call.caller.ports.transactions.coordinatorOf(id)
   return new KafkaNodes(call).for(leader, replicas)
 }

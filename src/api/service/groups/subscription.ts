@@ -2,6 +2,7 @@ import { invariant } from '../../../base/invariant.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { GroupMode } from '../../../services/groups/port/settings.ts'
 import type { Caller } from '../caller.ts'
+import { brokerCutOff } from '../isolation.ts'
 import type { Credit } from '../read/credit.ts'
 import type { ReadProgress } from '../read/subscription.ts'
 import { consumeNeed, type GroupTarget } from './lookup.ts'
@@ -31,6 +32,7 @@ export class GroupSubscription {
   readonly #worker: ConnectedWorker
   #claim: Claim | undefined
   #unwatch: (() => void) | undefined
+  #unwatchIsolation: (() => void) | undefined
   #mode: GroupMode | undefined
   #joining: Promise<void> | undefined
   #ending: Promise<void> | undefined
@@ -57,6 +59,9 @@ export class GroupSubscription {
         void this.end('detach')
       },
     })
+    const { isolation } = caller.service
+    // A worker that has found its group although this broker is cut off has the group's coordinator on this side, so it stays.
+    if (!isolation.isCutOff) this.#unwatchIsolation = isolation.watch(() => worker.fail(brokerCutOff()))
     this.#claim = caller.account.take('readers', READER_COST)
     const consumer: ModeConsumer = new (mode === 'queue' ? QueueConsumer : OrderedConsumer)(worker, target)
     worker.consumer = consumer
@@ -118,6 +123,7 @@ export class GroupSubscription {
     this.#mode = undefined
     this.stop()
     this.#unwatch?.()
+    this.#unwatchIsolation?.()
     this.#claim?.release()
     worker.link.release()
     await Promise.allSettled([this.#joining, ...worker.pendingAcks])

@@ -12,6 +12,7 @@ import { chunkFrom, memoryOf, type Chunk } from './chunk.ts'
 import { finalEnds, isClosedForGood, isStillClosed, ReadEnd, type EndReason, type Ends } from './end.ts'
 import { lostHistory } from './history.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
+import { brokerCutOff, type Isolation } from '../isolation.ts'
 import { readerCost, retryDelayMs } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
 import { latestTerm } from '../../../base/terms.ts'
@@ -43,6 +44,8 @@ export interface FollowOptions {
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number | undefined
+  /** At a broker that is cut off, the reader fails once it has all the records that are here. */
+  readonly isolation?: Isolation
   /** Reports new partitions and terms, and whether the topic is closed. */
   readonly topics: Pick<Topics, 'watch' | 'find'>
   /** Without `ends`, partitions that are added later are read too. */
@@ -91,6 +94,9 @@ export class TopicFollower {
   #catchUpReads = 0
   #readyBytes = 0
   #unwatch: (() => void) | undefined
+  #unwatchIsolation: (() => void) | undefined
+  /** No new records can arrive at this broker, so reads do not wait for any. */
+  #isCutOff = false
   /** Each open cursor is in one of these three lists, is being read, or is backing off after a failure. */
   #behind: ReadCursor[] = []
   #atTail: ReadCursor[] = []
@@ -151,6 +157,7 @@ export class TopicFollower {
     for (;;) {
       if (this.#isStopped) return undefined
       this.#unwatch ??= this.#options.topics.watch(this.#topic.name, (topic) => this.#follow(topic))
+      this.#unwatchIsolation ??= this.#options.isolation?.watch(() => this.#onCutOff())
       if (this.#claim?.amount !== this.#cost) this.#takeClaim()
       const chunk = (this.#taken = this.#take())
       if (chunk !== undefined) return chunk
@@ -170,6 +177,7 @@ export class TopicFollower {
     if (this.#isStopped) return
     this.#isStopped = true
     this.#unwatch?.()
+    this.#unwatchIsolation?.()
     this.#abort.abort()
     for (const timer of this.#retryTimers) timer.cancel()
     this.#retryTimers.clear()
@@ -180,6 +188,18 @@ export class TopicFollower {
     this.#taken = undefined
     this.#claim?.release()
     this.#wakeUp()
+  }
+
+  #onCutOff(): void {
+    if (this.#isCutOff) return
+    this.#isCutOff = this.#options.isolation!.isCutOffFrom(this.#topic, this.#cursors.keys())
+    if (this.#isCutOff) this.#repeatReads()
+  }
+
+  /** Cancels the running reads, which then start again. */
+  #repeatReads(): void {
+    this.#abort.abort()
+    this.#abort = readsController()
   }
 
   #reachesEnd(): boolean {
@@ -247,6 +267,7 @@ export class TopicFollower {
     const turnRecords = this.#options.turnRecords?.() ?? Infinity
     const { signal } = this.#abort
     if (!waits) this.#catchUpReads++
+    this.#isCutOff &&= this.#options.isolation!.isCutOff
     try {
       // Pace each partition's first read. Empty partitions need no I/O, so thousands of such reads would block the event loop.
       const isFirst = !waits && !this.#highWatermarks.has(cursor.partition)
@@ -264,7 +285,7 @@ export class TopicFollower {
         fromOffset: cursor.nextOffset,
         recordsMax: Math.min(RECORDS_MAX, turnRecords),
         bytesMax: this.#options.bytesMax,
-        waitMs: waits ? WAIT_MS : 0,
+        waitMs: waits && !this.#isCutOff ? WAIT_MS : 0,
         signal,
         isFollowing: this.#options.ends === undefined,
         ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX, untilOffset }),
@@ -289,6 +310,7 @@ export class TopicFollower {
     how: { readonly waits: boolean; readonly startedAtMs: number; readonly turnRecords: number },
   ): void {
     const chunk = chunkFrom(cursor, result, how.turnRecords)
+    if (chunk === undefined && this.#isCutOff) return this.#onError(cursor, brokerCutOff())
     if (chunk === undefined && result.isLeaderless === true && this.#options.retryForMs !== undefined) {
       this.#onError(cursor, noLeader(cursor.partition))
       return
@@ -328,7 +350,9 @@ export class TopicFollower {
   /** Whether all partitions have been unreadable for `retryForMs`. A partition that waits for new records counts as readable. */
   #isGivenUp(): boolean {
     const { retryForMs, timers } = this.#options
-    if (retryForMs === undefined || this.#failing.size < this.#openCount) return false
+    if (this.#failing.size < this.#openCount) return false
+    if (this.#isCutOff) return true
+    if (retryForMs === undefined) return false
     const nowMs = timers.nowMs()
     this.#unreadableSinceMs ??= nowMs
     return nowMs - this.#unreadableSinceMs >= retryForMs
@@ -374,8 +398,7 @@ export class TopicFollower {
     if (final === undefined) this.#later(retryDelayMs(attempt), () => this.#findFinalEnds(topic, attempt + 1))
     else if (this.#options.selection !== undefined) {
       // A waiting scan reports its progress only at a match or a timeout. Repeat it with the end as its bound.
-      this.#abort.abort()
-      this.#abort = readsController()
+      this.#repeatReads()
     }
     this.#wakeUp()
   }

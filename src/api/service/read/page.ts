@@ -10,6 +10,7 @@ import {
 } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
 import { matcherOf, SCAN_LIMITS } from '../../../services/log/port/selection.ts'
+import { brokerCutOff } from '../isolation.ts'
 import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerCost } from '../log-reads.ts'
 import { finalEnds, fixedUntil, isClosedForGood, isStillClosed, ReadEnd, type EndReason } from './end.ts'
@@ -212,7 +213,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     return upTo(result.nextOffset)
   }
 
-  /** Runs a wait. Its signal aborts when the client leaves, the caller loses its right, the broker shuts down, or the topic is closed. */
+  /** Runs a wait. Its signal aborts when the client leaves, the caller loses its right, the topic is closed, or the broker stops or is cut off. */
   async whileWaiting<Result>(wait: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     const { topic } = this.#target
     const { signal, release, abort } = this.#caller.interrupt(this.#need, this.#request.left)
@@ -221,12 +222,17 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
       if (changed.id === topic.id && isClosedForGood(changed) && changed.revision !== this.#closed?.revision)
         abort()
     })
+    const { isolation } = this.#caller.service
+    const unwatchIsolation = isolation.watch(() => {
+      if (isolation.isCutOffFrom(topic, this.#target.plan.keys())) abort()
+    })
     let result: Result
     try {
       result = await wait(signal)
     } finally {
       release()
       unwatch()
+      unwatchIsolation()
     }
     this.#caller.checkConnected()
     this.#startedMs = undefined
@@ -239,6 +245,14 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     confirmRead(this.#caller, this.#need, topic)
     const cursor = cursorAt(topic, { isWholeTopic, positions, firstPartition })
     const end = this.endAt(positions)
+    // An empty page would make the client poll here again, while only the other brokers get new records.
+    const hasWaitedInVain =
+      this.#request.waitMs > 0 &&
+      this.items.length === 0 &&
+      end === undefined &&
+      (upToDate || selection === undefined)
+    if (hasWaitedInVain && this.#caller.service.isolation.isCutOffFrom(topic, positions.keys()))
+      throw brokerCutOff()
     const named = this.#end?.named
     const until = named && fixedUntil(topic, isWholeTopic, named)
     return {

@@ -196,7 +196,8 @@ export class PollReader {
   /** Whether a read would add nothing: the partition is idle, or the response is full and the partition is known to have more. */
   #isKnown(poll: Poll, result: PollResult): boolean {
     const { bounds, watch } = this.#positionOf(poll, result)
-    const isIdle = watch !== undefined && mayWait(poll)
+    // A broker that is cut off reads again, which shows at once that the partition has no leader here.
+    const isIdle = watch !== undefined && mayWait(poll) && !poll.caller.service.isolation.isCutOff
     if (bounds === undefined || !(isIdle || (poll.isFull && bounds.highWatermark > result.nextOffset)))
       return false
     result.bounds = bounds
@@ -300,7 +301,10 @@ export class PollReader {
       poll.isReady = true
       this.#notify()
     }
-    const stops = [() => poll.left.removeEventListener('abort', abort)]
+    const stops = [
+      () => poll.left.removeEventListener('abort', abort),
+      poll.caller.service.isolation.watch(() => this.#notify()),
+    ]
     poll.left.addEventListener('abort', abort)
     if (poll.left.aborted) abort()
     const wait = { abort }

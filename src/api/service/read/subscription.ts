@@ -128,6 +128,7 @@ export class TopicSubscription {
       timers: options.timers,
       retryForMs: givesUp ? UNREADABLE_MS_MAX : undefined,
       topics: ports.topics,
+      isolation: this.#caller.service.isolation,
       isWholeTopic: this.#isWholeTopic,
       isAssigned,
     })

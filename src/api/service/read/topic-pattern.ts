@@ -4,6 +4,7 @@ import { AUDIT_TOPIC } from '../../../base/topic.ts'
 import { GRANT, may } from '../../../services/access/grants.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { Caller } from '../caller.ts'
+import { brokerCutOff } from '../isolation.ts'
 import { READER_SCHEDULER } from './scheduler.ts'
 
 export const PATTERN_TOPICS_MAX = 1_000
@@ -38,6 +39,7 @@ export async function* followPattern(
     let seen: { principal: unknown; changeCount: number; names: string } | undefined
     for (; !signal.aborted; await sleep(options.timers, CHECK_MS)) {
       if (claim.amount === 0) throw claim.pool.overloaded()
+      if (caller.service.isolation.isCutOff) throw brokerCutOff()
       const [principal, changeCount] = [caller.principal, ports.topics.changeCount()]
       if (principal === seen?.principal && changeCount === seen.changeCount) continue
       const names = await readableTopics(caller, pattern)

@@ -18,6 +18,10 @@ export interface Cluster {
   featureLevel(): number | undefined
   /** Lists the members. The cost does not depend on the number of partitions, because even unauthenticated requests need it. */
   brokers(): readonly MemberStatus[]
+  /** Whether calls can reach a majority of these brokers now, directly or through a relay. This broker reaches itself. */
+  reachesMajority(brokers: readonly BrokerId[]): boolean
+  /** Whether this broker reaches neither a majority of the metadata's voters nor one of all members. */
+  isInMinority(): boolean
   /** Like `brokers`, but also counts partitions, and asks each broker for its exact `leaderCount`. */
   describe(): Promise<readonly BrokerStatus[]>
   /** A snapshot and the recent history, then each change. It needs no majority. */

@@ -88,7 +88,7 @@ export function parseServerFrame(frame: unknown): AnyServerFrame {
 
 export async function openSession(
   t: TestContext,
-  server: SubscribeServer,
+  server: Pick<SubscribeServer, 'port'>,
   protocols: string[] = [],
   path = '/v1/ws',
 ): Promise<SessionClient> {

@@ -53,7 +53,7 @@ export interface SessionControl {
   fail(error: unknown, about: ErrorSubject, code: number): void
   /** Sends the error and closes a session that has no valid credentials. `id` identifies the frame that caused this, if any. */
   lockOut(error: unknown, code: number, id?: string): void
-  /** Notifies the session that a running subscription has failed. The error was already sent to the client. */
-  subscriptionFailed(error: unknown): void
+  /** Notifies the session that a running subscription, or a produce at a broker that is cut off, has failed. The error was already sent to the client. */
+  workFailed(error: unknown): void
   close(code: number, reason: string): void
 }

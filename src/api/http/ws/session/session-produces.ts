@@ -63,6 +63,7 @@ export class SessionProduces {
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
     let write: ProduceRequest | undefined
+    let failure: unknown
     let release: (() => void) | undefined
     try {
       write = new ProduceRequest(caller, frame.topic, data.length)
@@ -83,6 +84,7 @@ export class SessionProduces {
       const results = resultsJson(caller, plan, await appending)
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
+      failure = error
       link.sendError(error, { id }, idempotency !== undefined)
       this.#isFenced ||= this.#isTakenOver(error, ownProducer)
     } finally {
@@ -90,6 +92,7 @@ export class SessionProduces {
       release?.()
       claim.release()
       if (--this.#count === 0) this.#becameIdle()
+      if (failure !== undefined && caller.service.isolation.isCutOff) this.#session.workFailed(failure)
     }
   }
 

@@ -165,8 +165,8 @@ export class Session implements ServedSocket, SessionControl {
     void this.#subscriptions.endAll('detach')
   }
 
-  /** Closes an otherwise idle session whose last subscription found no quorum, so that the client tries another broker. */
-  subscriptionFailed(error: unknown): void {
+  /** Closes an otherwise idle session whose last subscription or produce found no quorum, so that the client tries another broker. */
+  workFailed(error: unknown): void {
     if (this.#subscriptions.size > 0 || !this.#produces.isIdle || !findsNoQuorum(error)) return
     this.close(CLOSE_CODE.NO_QUORUM, 'no-quorum')
   }

@@ -185,7 +185,7 @@ export class SubscriptionTable {
   #fail(entry: Entry, error: unknown): void {
     if (!this.#isCurrent(entry)) return
     this.#drop(entry, error)
-    this.#session.subscriptionFailed(error)
+    this.#session.workFailed(error)
   }
 
   #drop(entry: Entry, error: unknown, id?: string): void {

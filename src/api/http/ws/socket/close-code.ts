@@ -29,7 +29,7 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   FAILED: 'a temporary error occurred: reconnect with backoff',
   SILENT: 'no traffic in either direction for 40 s: reconnect with backoff',
   NO_QUORUM:
-    'the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker',
+    'the broker is cut off from the others, or has found no leader for 30 s: reconnect with backoff, preferably to another broker',
   EXPIRED: 'the token has expired, or `auth` did not arrive within 5 s: reconnect with a new token',
   BAD_FRAME: 'the client sent an invalid frame: fix it before reconnecting',
   UNAUTHENTICATED: 'the credentials are missing, wrong or revoked: get others before reconnecting',
