@@ -51,6 +51,7 @@ type brokers struct {
 	at           atomic.Int64
 	room         chan struct{}
 	reachability *reachability
+	liveness     map[*url.URL]*liveness
 }
 
 func newBrokers(addresses []string, httpClient *http.Client, access *access, logger *slog.Logger) (*brokers, error) {
@@ -59,7 +60,8 @@ func newBrokers(addresses []string, httpClient *http.Client, access *access, log
 	}
 	made := &brokers{http: httpClient, access: access, room: make(chan struct{}, callsMax)}
 	made.reachability = newReachability(len(addresses), logger)
-	for _, address := range addresses {
+	made.liveness = map[*url.URL]*liveness{}
+	for index, address := range addresses {
 		parsed, err := url.Parse(strings.TrimRight(address, "/"))
 		if err != nil {
 			return nil, err
@@ -68,6 +70,7 @@ func newBrokers(addresses []string, httpClient *http.Client, access *access, log
 			return nil, fmt.Errorf("'%s' is not the URL of a broker, like http://localhost:8080", address)
 		}
 		made.urls = append(made.urls, parsed)
+		made.liveness[parsed] = &liveness{brokers: made, index: index, waiters: map[*waiter]struct{}{}}
 	}
 	return made, nil
 }
@@ -146,6 +149,11 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 	ctx, cancel := context.WithCancel(request.Context())
 	timer := time.AfterFunc(timeout, cancel)
 	defer timer.Stop()
+	liveness := b.liveness[target]
+	// A request that cannot be sent again gains nothing from ending early.
+	if canBeSentAgain(request, &NoResponse{WasSent: true}) {
+		defer liveness.watch(waiter{abandon: cancel})()
+	}
 	select {
 	case b.room <- struct{}{}:
 		defer func() { <-b.room }()
@@ -178,8 +186,9 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 		cancel()
 		return nil, noResponse(request, target, isConnected.Load(), err)
 	}
+	liveness.heard()
 	if !isFailure(response) && isStream(response) {
-		response.Body = &stream{response.Body, cancel}
+		response.Body = &stream{response.Body, cancel, liveness}
 		return response, nil
 	}
 	defer cancel()
@@ -202,7 +211,17 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 // stream is a body of unknown length. Closing it ends the request.
 type stream struct {
 	io.ReadCloser
-	cancel context.CancelFunc
+	cancel   context.CancelFunc
+	liveness *liveness
+}
+
+func (s *stream) Read(into []byte) (int, error) {
+	defer s.liveness.watch(waiter{abandon: s.cancel})()
+	count, err := s.ReadCloser.Read(into)
+	if count > 0 {
+		s.liveness.heard()
+	}
+	return count, err
 }
 
 func (s *stream) Close() error {

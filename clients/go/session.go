@@ -24,6 +24,8 @@ const (
 	// silenceMax is how long a socket may be silent: a heartbeat comes every 15 seconds.
 	silenceMax      = 40 * time.Second
 	messageBytesMax = 64 << 20
+	// livenessID names the pings for liveness. Their pongs are not passed on, because a consumer counts those of its own pings.
+	livenessID = "alive"
 )
 
 // Credit limits how much brokers may send ahead of the consumer, and thus what the client buffers.
@@ -73,7 +75,8 @@ type creditFrame struct {
 // session is one WebSocket with one subscription and its buffered frames. A goroutine opens it and reads continuously.
 // So pings are answered even for a slow consumer, and a consumer with short timeouts still gets connected.
 type session struct {
-	brokers *brokers
+	brokers  *brokers
+	liveness *liveness
 	// credential is what the broker last got.
 	credential atomic.Pointer[string]
 	credit     Credit
@@ -94,7 +97,7 @@ type session struct {
 func openSession(brokers *brokers, broker *url.URL, subscribe subscribeFrame) *session {
 	// Room for the subscribed frame, and at worst one frame per record.
 	credit := *cmp.Or(subscribe.Credit, &Credit{})
-	made := &session{brokers: brokers, credit: credit, frames: make(chan *serverFrame, credit.Records+1)}
+	made := &session{brokers: brokers, liveness: brokers.liveness[broker], credit: credit, frames: make(chan *serverFrame, credit.Records+1)}
 	made.life, made.close = context.WithCancel(context.Background())
 	go func() {
 		defer close(made.frames)
@@ -120,6 +123,8 @@ func (s *session) run(broker *url.URL, subscribe subscribeFrame) error {
 	if err := s.send(subscribe); err != nil {
 		return err
 	}
+	ping := func() { _ = s.send(map[string]string{"type": "ping", "id": livenessID}) }
+	defer s.liveness.watch(waiter{ping: ping, abandon: s.close})()
 	return s.read(subscribe.Group != nil, subscribe.canEnd)
 }
 
@@ -205,6 +210,10 @@ func (s *session) read(isGroup, canEnd bool) error {
 		}
 		if err != nil {
 			return err
+		}
+		s.liveness.heard()
+		if frame.ID == livenessID {
+			continue
 		}
 		if canEnd && frame.Type == "complete" {
 			return ErrEnd

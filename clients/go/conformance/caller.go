@@ -8,23 +8,24 @@ import (
 	"log"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"synod.dev/client"
 )
 
-// runCaller takes URL TOPIC ACTION. See "The caller" in clients/CONFORMANCE-ACCESS.md.
+// runCaller takes URLS TOPIC ACTION. See "The caller" in clients/CONFORMANCE-ACCESS.md.
 func runCaller(args []string) {
 	sayEnd(call(context.Background(), args[0], args[1], args[2]))
 }
 
-func call(ctx context.Context, url, topic, action string) error {
+func call(ctx context.Context, urls, topic, action string) error {
 	options := []synod.Option{synod.WithAPIKey(os.Getenv("KEY")), synod.WithCAFile(os.Getenv("CA_FILE"))}
 	options = append(options, synod.WithCertificate(os.Getenv("CERT_FILE"), os.Getenv("KEY_FILE")))
 	if os.Getenv("TOKENS") != "" {
 		options = append(options, synod.WithToken(tokensOf(bufio.NewScanner(os.Stdin))))
 	}
-	client, err := synod.New([]string{url}, options...)
+	client, err := synod.New(strings.Split(urls, ","), options...)
 	if err != nil {
 		return err
 	}
@@ -39,6 +40,15 @@ func call(ctx context.Context, url, topic, action string) error {
 			fmt.Println("record", record.Offset)
 			return nil
 		})
+	case "feed":
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			receipts, err := client.Produce(ctx, topic, []synod.NewRecord{synod.Text(lines.Text())}, synod.ProduceOptions{})
+			if err != nil {
+				return err
+			}
+			fmt.Println("record", receipts[0].Offset)
+		}
+		return nil
 	case "token":
 		token, err := client.CreateToken(ctx, synod.TokenSpec{Grants: []string{"read:" + topic}, Subject: "ada", ExpiresIn: 10 * time.Minute})
 		if err == nil {

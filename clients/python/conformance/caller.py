@@ -24,12 +24,17 @@ async def handle(record: GroupRecord) -> None:
     say(f"record {record.offset}")
 
 
-async def main(url: str, topic: str, action: str) -> None:
+async def main(urls: str, topic: str, action: str) -> None:
     key = os.getenv("RECORD_KEY")
     ask = token if "TOKENS" in os.environ else None
     ca_file, cert_file, key_file = map(os.getenv, ("CA_FILE", "CERT_FILE", "KEY_FILE"))
     client = SynodClient(
-        url, api_key=os.getenv("KEY"), token=ask, ca_file=ca_file, cert_file=cert_file, key_file=key_file
+        urls.split(","),
+        api_key=os.getenv("KEY"),
+        token=ask,
+        ca_file=ca_file,
+        cert_file=cert_file,
+        key_file=key_file,
     )
     async with client:
         print(client, vars(client), file=sys.stderr)
@@ -39,6 +44,10 @@ async def main(url: str, topic: str, action: str) -> None:
             async with client.subscribe(topic, selection=Selection(key=key)) as records:
                 async for record in records:
                     say(f"record {record.offset}")
+        elif action == "feed":
+            while line := await asyncio.to_thread(sys.stdin.readline):
+                [receipt] = await client.produce(topic, [NewRecord.text(line.strip())])
+                say(f"record {receipt.offset}")
         elif action == "token":
             created = await client.create_token(grants=[f"read:{topic}"], subject="ada", expires_in=600)
             say(f"created {created.token} {created.expires_at.isoformat()}")

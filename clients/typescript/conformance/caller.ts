@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import { WebSocket } from 'ws'
 import { createSynodClient, SynodProblem } from '../src/client.ts'
 
-const [url = '', topic = '', action] = process.argv.slice(3)
+const [urls = '', topic = '', action] = process.argv.slice(3)
 const {
   KEY: apiKey,
   CA_FILE: caFile,
@@ -27,7 +27,7 @@ async function token(): Promise<string> {
 try {
   // The subscription uses the standard WebSocket, which sends an `auth` frame. The worker sends a header.
   const socket = action === 'work' ? { WebSocket } : {}
-  const client = createSynodClient(url, {
+  const client = createSynodClient(urls.split(','), {
     apiKey,
     token: TOKENS === undefined ? undefined : token,
     caFile,
@@ -39,6 +39,8 @@ try {
   if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
   else if (action === 'subscribe')
     for await (const { offset } of client.subscribe(topic, keyed)) say(`record ${offset}`)
+  else if (action === 'feed')
+    for await (const text of lines) say(`record ${(await client.produce(topic, [{ text }]))[0]!.offset}`)
   else if (action === 'token') {
     const created = await client.createToken({
       grants: [`read:${topic}`],

@@ -1,5 +1,6 @@
 import type { Access } from './access.ts'
 import { parserOf, type ParseJson } from './exact-json.ts'
+import { Liveness } from './liveness.ts'
 import type { CallOptions } from './options.ts'
 import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
 import { isNotConnected, reasonOf, type Reachability } from './reachability.ts'
@@ -34,6 +35,8 @@ export class Brokers {
   /** The timeout per attempt, excluding any long-poll wait. It is longer than a broker needs to report `outcome-unknown`. */
   readonly #tryMs: number
   readonly #reachability: Reachability | undefined
+  /** The liveness of each broker, by its URL. A client's calls and subscriptions share it. */
+  readonly liveness: ReadonlyMap<string, Liveness>
   #at = 0
 
   constructor(
@@ -43,6 +46,7 @@ export class Brokers {
       readonly tryMs?: number | undefined
       readonly bigints?: boolean | undefined
       readonly access: Access
+      readonly liveness?: Brokers['liveness'] | undefined
     },
     reachability?: Reachability,
   ) {
@@ -57,6 +61,9 @@ export class Brokers {
     this.parseJson = parserOf(options)
     this.#tryMs = options.tryMs ?? 10_000
     this.#reachability = reachability
+    const livenessOf = (url: string) =>
+      new Liveness(url, this.#urls, this.#answersProbe.bind(this), () => this.moveOn(url))
+    this.liveness = options.liveness ?? new Map(this.#urls.map((url) => [url, livenessOf(url)]))
   }
 
   /** The broker for the next request. */
@@ -130,21 +137,36 @@ export class Brokers {
     const abort = new AbortController()
     const onAbort = (): void => abort.abort(signal?.reason)
     signal?.addEventListener('abort', onAbort)
+    const abandon = (): void => abort.abort(new Error('timed out'))
+    const liveness = this.liveness.get(url)!
+    // A request that cannot be sent again gains nothing from ending early.
+    const unwatch = request.isRepeatable ? liveness.watch({ abandon }) : undefined
     const timer = setTimeout(
-      () => abort.abort(new Error('timed out')),
+      abandon,
       Math.max(1, Math.min((request.tryMs ?? this.#tryMs) + waitMsOf(request.path), leftMs)),
     )
     try {
       const response = await this.#answer(url, request, credential, abort.signal)
+      if (response.status < 500) liveness.heard()
       if (!response.ok) throw await problemOf(response)
       if (request.bodyForm === 'stream') return response
       // The timeout also covers reading the body.
       const body = response.status === 204 ? null : await response.arrayBuffer().catch(noResponse(url))
       return new Response(body, { status: response.status, headers: response.headers })
     } finally {
+      unwatch?.()
       clearTimeout(timer)
       signal?.removeEventListener('abort', onAbort)
     }
+  }
+
+  async #answersProbe(url: string, timeoutMs: number): Promise<boolean> {
+    const probe = { method: 'GET', path: '/livez', isRepeatable: false, timeoutMs, tryMs: timeoutMs }
+    return this.#once(url, probe, undefined, timeoutMs).then(
+      () => true,
+      // A server error comes from a proxy that has lost the broker.
+      (error: unknown) => error instanceof SynodProblem && error.problem.status < 500,
+    )
   }
 
   #answer(

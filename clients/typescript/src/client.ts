@@ -96,10 +96,13 @@ export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type BatchOptions<Value = unknown> = Omit<
   EachBatchOptions,
-  'access' | 'sockets' | 'isEndless' | 'credit'
+  'access' | 'liveness' | 'sockets' | 'isEndless' | 'credit'
 > &
   ValidatedRead<Value>
-export type SubscribeOptions<Value = unknown> = Omit<EachRecordOptions, 'access' | 'sockets' | 'isEndless'> &
+export type SubscribeOptions<Value = unknown> = Omit<
+  EachRecordOptions,
+  'access' | 'liveness' | 'sockets' | 'isEndless'
+> &
   ValidatedRead<Value>
 
 /**
@@ -249,6 +252,7 @@ export function createSynodClient(
     topic,
     bigints,
     access,
+    liveness: brokers.liveness,
   })
   return {
     get url() {

@@ -23,6 +23,8 @@ export interface ConnectorOptions {
   /** See `ClientOptions`. */
   readonly bigints?: boolean | undefined
   readonly access: Access
+  /** That of the client, if the subscription has one. */
+  readonly liveness?: Brokers['liveness'] | undefined
   /** A pool of WebSockets to share with other subscriptions. Without it, the subscription opens its own socket. */
   readonly sockets?: SharedSockets | undefined
 }
@@ -41,7 +43,12 @@ export class Connector {
   constructor(options: ConnectorOptions, reachability: Reachability) {
     this.#options = options
     this.#reachability = reachability
-    this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS, access: options.access })
+    this.#brokers = new Brokers(options.urls, {
+      fetch: options.fetch,
+      tryMs: TRY_MS,
+      access: options.access,
+      liveness: options.liveness,
+    })
     this.#WebSocket = webSocketOf(options)
   }
 
@@ -54,6 +61,7 @@ export class Connector {
     const options = {
       WebSocket: this.#WebSocket,
       url: this.url,
+      liveness: this.#brokers.liveness.get(this.url)!,
       access,
       bigints,
       warn: this.#reachability.warn,

@@ -19,7 +19,7 @@ export interface FeedOptions extends ConnectorOptions, Selection {
   readonly cursor?: string | undefined
   /** Read only this partition. */
   readonly partition?: number | undefined
-  /** Pings the broker after this long without a frame. Default: 20 s. */
+  /** Pings after this long without a frame, and reconnects after twice that, even if the broker is alive. Default: 20 s. */
   readonly silenceMs?: number | undefined
   /** Called with the broker's URL and the cursor each time the subscription opens. With a topic pattern, it is called only once. */
   readonly onOpen?: ((url: string, cursor: string) => void) | undefined

@@ -87,7 +87,7 @@ export type ClientFrame =
   | { readonly type: 'pause'; readonly sid: string; readonly partitions: readonly number[] }
   | { readonly type: 'drain'; readonly sid: string }
   | { readonly type: 'auth'; readonly id: string; readonly token: string }
-  | { readonly type: 'ping' }
+  | { readonly type: 'ping'; readonly id?: string }
 
 export interface RecordsFrame {
   readonly type: 'records'
@@ -138,7 +138,8 @@ export type ServerFrame =
     }
   | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly id?: string; readonly sid?: string; readonly problem: Problem }
-  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'complete' | 'end' }
+  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'complete' | 'end' }
+  | { readonly type: 'pong'; readonly id?: string }
 
 const LENGTH_BYTES = 4
 /** The most bytes passed as arguments to one `String.fromCharCode` call. Too many would overflow the stack. */

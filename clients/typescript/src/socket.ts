@@ -1,6 +1,7 @@
 import type { Access } from './access.ts'
 import { parserOf } from './exact-json.ts'
 import { decodeFrame, encodeFrame, SUBPROTOCOL, type ClientFrame, type ServerFrame } from './frames.ts'
+import type { Liveness } from './liveness.ts'
 import { SynodProblem } from './problem.ts'
 
 /** The subset of WebSocket that browsers, Node and `ws` all provide. */
@@ -13,6 +14,8 @@ export interface WebSocketLike {
   onerror: ((event: never) => void) | null
   send(data: Uint8Array<ArrayBuffer>): void
   close(code?: number): void
+  /** Only `ws` has this. */
+  terminate?(): void
 }
 
 export type WebSocketConstructor = new (url: string, protocol: string) => WebSocketLike
@@ -35,6 +38,7 @@ export interface SocketListener {
 export interface SocketOptions {
   readonly WebSocket: WebSocketConstructor
   readonly url: string
+  readonly liveness: Liveness
   readonly access: Access
   readonly bigints?: boolean | undefined
   readonly warn: (message: string) => void
@@ -48,6 +52,8 @@ export const SID = 'a'
 export const AUTH_ID = 'auth'
 /** The id of an `auth` frame that renews the token. If it fails, the session continues until the old token expires. */
 const RENEWAL_ID = 'renewal'
+/** The id of the pings for `Liveness`. Their pongs are not passed on, because a consumer counts those of its own pings. */
+const LIVENESS_ID = 'alive'
 /** The close code before a reconnect. Unlike a normal close, it keeps a consumer's leases. Browsers cannot just drop a connection. */
 const WILL_RECONNECT = 4_000
 /** A live broker sends its first frame well within this time. */
@@ -64,6 +70,7 @@ export class FrameSocket {
   readonly #listener: SocketListener
   #socket: WebSocketLike | undefined
   #credential: string | undefined
+  #unwatch: (() => void) | undefined
   #hasOpened = false
   #hasEnded = false
 
@@ -108,6 +115,13 @@ export class FrameSocket {
     this.#credential = credential
     const { socket, hasHeader } = openSocket(this.#options, credential)
     this.#socket = socket
+    this.#unwatch = this.#options.liveness.watch({
+      ping: () => this.send({ type: 'ping', id: LIVENESS_ID }),
+      abandon: () => {
+        this.#end({ kind: 'broken' }, WILL_RECONNECT)
+        socket.terminate?.()
+      },
+    })
     socket.binaryType = 'arraybuffer'
     socket.onopen = () => {
       this.#hasOpened = true
@@ -139,9 +153,11 @@ export class FrameSocket {
 
   #receive(data: unknown): void {
     if (this.#hasEnded) return
+    this.#options.liveness.heard()
     try {
       if (!(data instanceof ArrayBuffer)) throw new TypeError('Unexpected text message.')
       const frame = decodeFrame(data, parserOf(this.#options))
+      if (frame.type === 'pong' && frame.id === LIVENESS_ID) return
       if (frame.type === 'goaway') this.drop()
       else if (frame.type === 'expiring') this.#renew().catch((error: Error) => this.#warnOfRenewal(error))
       else if (frame.type === 'error' && frame.id === RENEWAL_ID)
@@ -158,6 +174,7 @@ export class FrameSocket {
   #end(end: SessionEnd, closeCode: number): void {
     if (this.#hasEnded) return
     this.#hasEnded = true
+    this.#unwatch?.()
     this.#socket?.close(closeCode)
     this.#listener.onEnd(end)
   }

@@ -25,18 +25,23 @@ export async function* streamLines(
   })
   if (response.body === null) return
   const url = brokers.current
+  const liveness = brokers.liveness.get(url)!
   // Use a reader, because not every browser supports `for await` on a response body.
   const reader = response.body.getReader()
   const cancel = (): Promise<void> => reader.cancel().catch(() => undefined)
   const onAbort = (): void => void cancel()
   const read = async (): Promise<Uint8Array | undefined> => {
     const timer = setTimeout(onAbort, SILENCE_MS)
+    const unwatch = liveness.watch({ abandon: onAbort })
     try {
-      return (await reader.read()).value
+      const { value } = await reader.read()
+      liveness.heard()
+      return value
     } catch (cause) {
       throw new NoResponse('The stream broke.', { cause, url })
     } finally {
       clearTimeout(timer)
+      unwatch()
     }
   }
   signal?.addEventListener('abort', onAbort)

@@ -92,7 +92,16 @@ export class ClusterClient {
     }))
   }
 
+  /** A change is not repeated after a silence, because it may have arrived. So a harmless request first skips the brokers that are gone. */
+  async #findLiveBroker(): Promise<void> {
+    await this.call((client, options) => client.get('/livez', options)).catch((error: unknown) => {
+      if (error instanceof UnreachableError) throw error
+    })
+  }
+
   async #send(request: Request): Promise<Response> {
+    const isFirstCall = this.#shared.client === undefined
+    if (isFirstCall && request.method !== 'GET' && this.urls.length > 1) await this.#findLiveBroker()
     const { callOptions, explain } = this.#beginCall()
     try {
       const response = await this.#client.send(request, callOptions)

@@ -79,13 +79,22 @@ test('a call of a command', async (t) => {
     const [{ name, proxy: first }, { proxy: second }] = [await scene(t), await scene(t)]
     const change = () =>
       commandsAt(DEAD_URL, first.url, second.url)(`topic set ${name} retentionMs=60000 --yes`)
-    first.fault = () => 'lost-response'
+    const failChanges = (fault: Fault) =>
+      (first.fault = ({ method }) => (method === 'GET' ? undefined : fault))
+    failChanges('lost-response')
     await assert.rejects(change(), { exitCode: EXIT.unavailable, hint: /may have executed it/ })
-    first.fault = () => OUTCOME_UNKNOWN
+    failChanges(OUTCOME_UNKNOWN)
     await assert.rejects(change(), { exitCode: EXIT.refused, message: 'The outcome is unknown.' })
-    assert.deepEqual([first.requests.length, second.requests.length], [2, 0])
-    first.fault = () => NO_QUORUM
+    assert.deepEqual(
+      [pluck(first.requests, 'method'), second.requests],
+      [['GET', 'PATCH', 'GET', 'PATCH'], []],
+    )
+    failChanges(NO_QUORUM)
     assert.match(await change(), /^Changed/)
+    // A broker that responds to nothing never gets the change.
+    first.fault = () => 'lost-response'
+    await change()
+    assert.equal(first.requests.at(-1)!.path, '/livez')
   })
 
   await t.test(

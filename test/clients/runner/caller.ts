@@ -4,9 +4,10 @@ import { createInterface } from 'node:readline'
 import { within } from '../../support/eventually.ts'
 import { PATIENCE_MS } from './group-worker.ts'
 
-export type Action = 'produce' | 'subscribe' | 'work' | 'token'
+export type Action = 'produce' | 'feed' | 'subscribe' | 'work' | 'token'
 
 export interface CallerOptions {
+  /** One URL, or several with commas between them. */
   readonly url: string
   readonly caFile: string | undefined
   readonly key?: string
@@ -86,6 +87,11 @@ export class Caller {
 
   logs(pattern: RegExp): Promise<void> {
     return within(PATIENCE_MS, () => assert.match(this.transcript.join('\n'), pattern))
+  }
+
+  /** Gives the action `feed` a record to store. */
+  feed(text: string): void {
+    this.#child.stdin.write(`${text}\n`)
   }
 
   kill(): void {

@@ -8,12 +8,15 @@ import { GroupScene, type GroupCase } from './group-scene.ts'
 import * as transactions from './group-transaction-cases.ts'
 import type { Language } from './languages.ts'
 import { projection } from './projection-case.ts'
+import { slowLink, vanishedHost } from './silence-cases.ts'
 
 /** Without a mode, a case runs in both. */
 type Entry = readonly [name: string, run: GroupCase, mode?: GroupMode]
 
 /** Most of them wait for leases, so several run at once. The slowest come first. */
 const CASES: readonly Entry[] = [
+  ['group-vanished-host', vanishedHost, 'ordered'],
+  ['group-slow-link', slowLink, 'queue'],
   ['group-frozen', failures.frozen],
   ['group-transact-lost', transactions.lostInput],
   ['group-transact-unsent', transactions.unsentInput],

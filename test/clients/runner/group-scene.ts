@@ -46,8 +46,13 @@ interface Line {
   readonly url: string
   /** How many ack frames the broker has confirmed. */
   ackCount(): number
+  /** The path of each HTTP request so far, including WebSocket handshakes. */
+  paths(): string[]
   /** The worker gets nothing more on its present connection. */
   holdReplies(): void
+  releaseReplies(): void
+  /** Nothing passes any more, on old or new connections, and none is closed. */
+  vanish(): void
   /** The next transaction gets `delivery-lost` although the worker holds its input: before it reaches the broker, or after its commit. */
   loseTransaction(part: 'request' | 'response'): void
   cut(): void
@@ -129,6 +134,8 @@ export class GroupScene {
     const sockets: Socket[] = []
     const toWorkers: Socket[] = []
     let replies = ''
+    let requests = ''
+    let hasVanished = false
     let isCut = false
     let loss: 'request' | 'response' | undefined
     const { hostname: host, port } = new URL(this.urls.at(-1)!)
@@ -137,15 +144,17 @@ export class GroupScene {
       const far = connect({ host, port: Number(port), noDelay: true })
       let lost: typeof loss
       near.on('error', () => far.destroy()).on('end', () => far.end())
-      far.on('error', () => near.destroy()).on('end', () => near.end())
+      far.on('error', () => hasVanished || near.destroy()).on('end', () => hasVanished || near.end())
       near.on('data', (bytes: Buffer) => {
+        requests += bytes.toString('latin1')
+        if (hasVanished) return
         if (bytes.includes('POST /v1/transactions ')) [lost, loss] = [loss, undefined]
         if (lost !== 'request') far.write(bytes)
         else if (near.writable) near.end(DELIVERY_LOST)
       })
       far.on('data', (bytes: Buffer) => {
         replies += bytes.toString('latin1')
-        if (!near.writable) return
+        if (hasVanished || !near.writable) return
         if (lost === 'response') near.end(DELIVERY_LOST)
         else near.write(bytes)
       })
@@ -158,6 +167,9 @@ export class GroupScene {
       url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
       ackCount: () => replies.split('"type":"acked"').length - 1,
       holdReplies: () => toWorkers.forEach((socket) => socket.cork()),
+      releaseReplies: () => toWorkers.forEach((socket) => socket.uncork()),
+      vanish: () => void (hasVanished = true),
+      paths: () => Array.from(requests.matchAll(/ (\/\S*) HTTP\/1\.1\r\n/g), ([, path]) => path!),
       loseTransaction: (part) => void (loss = part),
       cut() {
         isCut = true

@@ -5,12 +5,14 @@ import random
 import re
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from functools import partial
 from urllib.parse import quote, urlencode
 
 import httpx
 
 from .access import Access, headers_of
+from .liveness import Liveness
 from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
 from .trace import active_trace
@@ -46,6 +48,7 @@ class Brokers:
             if not url.startswith(("http://", "https://")):
                 raise ValueError(f"'{url}' is not the URL of a broker, like http://localhost:8080.")
         self.reachability = Reachability(self._urls)
+        self.liveness = {url: Liveness(url, self._urls, http, self.move_on) for url in self._urls}
         self.access = access or Access()
         self._http = http
         self._try_timeout = try_timeout
@@ -111,7 +114,8 @@ class Brokers:
                     content=content,
                     timeout=None if is_stream else left,
                 )
-                response = await self.access.authorized(partial(self._once, request, url, left, is_stream))
+                once = partial(self._once, request, url, left, is_stream, is_repeatable)
+                response = await self.access.authorized(once)
                 self.reachability.reached()
                 return response
             except asyncio.CancelledError:
@@ -137,14 +141,24 @@ class Brokers:
             await asyncio.sleep(wait)
 
     async def _once(
-        self, request: httpx.Request, url: str, timeout: float, is_stream: bool, credential: str | None
+        self,
+        request: httpx.Request,
+        url: str,
+        timeout: float,
+        is_stream: bool,
+        is_repeatable: bool,
+        credential: str | None,
     ) -> httpx.Response:
         request.headers.update(headers_of(credential))
         was_sent = False
+        liveness = self.liveness[url]
+        # A request that cannot be sent again gains nothing from ending early.
+        watch = liveness.watch() if is_repeatable else nullcontext()
         try:
-            async with asyncio.timeout(timeout), self._room:
+            async with asyncio.timeout(timeout), watch, self._room:
                 was_sent = True
                 response = await self._send(request, is_stream)
+                liveness.heard()
                 if not response.is_success:
                     await response.aread()
         except (httpx.ConnectError, httpx.ConnectTimeout) as cause:

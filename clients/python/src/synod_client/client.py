@@ -289,12 +289,12 @@ class SynodClient(GroupCalls):
             is_stream=True,
         )
         try:
-            async for line in lines_of(response):
+            async for line in lines_of(response, self._brokers.liveness[self._brokers.current]):
                 if (record := record_of(line)) is None:
                     return
                 yield record
             raise NoResponse("The stream was closed before its end.", was_sent=True)
-        except httpx.TransportError as cause:
+        except (httpx.TransportError, TimeoutError) as cause:
             raise NoResponse("The stream broke.", was_sent=True) from cause
         finally:
             await response.aclose()

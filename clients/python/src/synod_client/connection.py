@@ -1,9 +1,9 @@
 """The WebSocket of a session, and the errors that end it."""
 
 import asyncio
-from collections.abc import Iterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, suppress
 from functools import partial
 from socket import SOCK_STREAM, getaddrinfo
 from typing import Any, Self
@@ -17,6 +17,7 @@ from websockets.typing import Subprotocol
 
 from .access import Access, headers_of
 from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
+from .liveness import Liveness
 from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import log, reason_of
 
@@ -24,6 +25,8 @@ SID = "a"
 """Each socket carries one subscription, with this id."""
 _RENEWAL_ID = "renewal"
 """If an `auth` frame with this id fails, the session continues until the old token expires."""
+_LIVENESS_ID = "alive"
+"""The id of the pings for `Liveness`. Their pongs are not passed on, because a consumer counts those of its own pings."""
 _OPEN_TIMEOUT = 5.0
 _PING_INTERVAL = 20.0
 _MESSAGE_BYTES_MAX = 64 * 1024 * 1024
@@ -35,18 +38,33 @@ _resolver = ThreadPoolExecutor(thread_name_prefix="synod-resolver")
 class Connection:
     """A socket that renews its token before it expires."""
 
-    def __init__(self, socket: ClientConnection, access: Access, credential: str | None) -> None:
+    def __init__(
+        self, socket: ClientConnection, broker: Liveness, access: Access, credential: str | None
+    ) -> None:
         self.socket = socket
+        self._broker = broker
         self._access = access
         self._credential = credential
         self._renewal: asyncio.Task[None] | None = None
 
     @classmethod
-    async def open(cls, url: str, access: Access) -> Self:
+    async def open(cls, broker: Liveness, access: Access) -> Self:
         async def open_with(credential: str | None) -> Self:
-            return cls(await _open_socket(url, access, credential), access, credential)
+            return cls(await _open_socket(broker.url, access, credential), broker, access, credential)
 
         return await access.authorized(open_with)
+
+    @asynccontextmanager
+    async def reading(self) -> AsyncIterator[None]:
+        """Ends the block with a SynodError if a frame cannot be read or handled, or if the broker is gone."""
+        with _session_errors(self.socket):
+            try:
+                async with self._broker.watch(partial(self.send_now, {"type": "ping", "id": _LIVENESS_ID})):
+                    yield
+            except TimeoutError:
+                # A silent broker will not answer the close frame either.
+                self.socket.close_timeout = 0
+                raise
 
     def send_now(self, frame: Mapping[str, Any]) -> None:
         """
@@ -56,11 +74,8 @@ class Connection:
         broadcast([self.socket], encode_frame(frame))
 
     async def receive(self) -> RecordsFrame | OtherFrame:
-        """Returns the next frame, or raises if it ends the session. Call it within `session_errors`."""
-        message = await self.socket.recv()
-        if isinstance(message, str):
-            raise TypeError("Unexpected text message.")
-        match frame := decode_frame(message):
+        """Returns the next frame, or raises if it ends the session. Call it within `reading`."""
+        match frame := await self._next_frame():
             case OtherFrame("goaway"):
                 raise NoResponse("The broker stops.", was_sent=True)
             case OtherFrame("expiring") if self._access.can_renew:
@@ -68,6 +83,16 @@ class Connection:
             case OtherFrame("error", members):
                 self._on_error(SynodProblem(members["problem"]), members.get("id"))
         return frame
+
+    async def _next_frame(self) -> RecordsFrame | OtherFrame:
+        while True:
+            message = await self.socket.recv()
+            self._broker.heard()
+            if isinstance(message, str):
+                raise TypeError("Unexpected text message.")
+            frame = decode_frame(message)
+            if frame.members.get("id") != _LIVENESS_ID:
+                return frame
 
     def _on_error(self, problem: SynodProblem, frame_id: str | None) -> None:
         if frame_id == _RENEWAL_ID:
@@ -142,7 +167,7 @@ async def _addresses_of(url: str) -> list[dict[str, Any]]:
 
 
 @contextmanager
-def session_errors(socket: ClientConnection) -> Iterator[None]:
+def _session_errors(socket: ClientConnection) -> Iterator[None]:
     """Turns any failure to read or handle a frame into a SynodError."""
     try:
         yield

@@ -113,8 +113,8 @@ class Feed:
                 if self.session is None:
                     start = await self.start_frame()
                     self._is_subscribed = False
-                    access = self._brokers.access
-                    self.session = Session(url, access, start, self.credit, self._begin, self._can_end)
+                    broker, access = self._brokers.liveness[url], self._brokers.access
+                    self.session = Session(broker, access, start, self.credit, self._begin, self._can_end)
                 return await self._next_of(self.session)
             except Complete:
                 raise

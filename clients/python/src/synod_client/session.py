@@ -10,8 +10,9 @@ from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed
 
 from .access import Access
-from .connection import SID, Connection, session_errors
+from .connection import SID, Connection
 from .frames import OtherFrame, RecordsFrame, encode_frame
+from .liveness import Liveness
 from .problem import NoResponse, SynodError, SynodProblem
 
 
@@ -36,7 +37,7 @@ class Session:
 
     def __init__(
         self,
-        url: str,
+        broker: Liveness,
         access: Access,
         start: Mapping[str, Any],
         credit: Credit,
@@ -44,7 +45,7 @@ class Session:
         can_end: bool,
     ) -> None:
         """Starts to connect. Errors are reported by `next`."""
-        self._url = url
+        self._broker = broker
         self._access = access
         self._start = encode_frame({"id": SID, "sid": SID, **start})
         self._credit = credit
@@ -94,9 +95,9 @@ class Session:
     async def _read(self) -> None:
         """Always queues the error that ended the session, or the consumer would wait forever."""
         try:
-            connection = await Connection.open(self._url, self._access)
+            connection = await Connection.open(self._broker, self._access)
             self._socket = connection.socket
-            with session_errors(self._socket):
+            async with connection.reading():
                 await self._socket.send(self._start)
                 while True:
                     self._on(await connection.receive())

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 
 import httpx
 
+from .liveness import Liveness
 from .problem import NoResponse, SynodError, SynodProblem, undecodable
 from .records import Record
 
@@ -28,11 +29,17 @@ def record_of(line: bytes) -> Record | None:
     raise SynodProblem(said["problem"])
 
 
-async def lines_of(response: httpx.Response) -> AsyncIterator[bytes]:
+async def lines_of(response: httpx.Response, liveness: Liveness) -> AsyncIterator[bytes]:
     """Splits at line feeds only; httpx's `aiter_lines` also splits at U+2028, U+2029 and U+0085."""
     # A long line comes in many pieces; they are joined once.
     pieces: list[bytes] = []
-    async for chunk in response.aiter_bytes():
+    chunks = response.aiter_bytes()
+    while True:
+        async with liveness.watch():
+            chunk = await anext(chunks, None)
+        if chunk is None:
+            break
+        liveness.heard()
         rest, *more = chunk.split(b"\n")
         pieces.append(rest)
         for piece in more:

@@ -54,7 +54,7 @@ const GROUP_OPTIONS = [
 const WORK_OPTIONS = [...GROUP_OPTIONS, 'concurrency', 'onError'] as const
 const BATCH_OPTIONS = ['limit', 'waitMs'] as const
 /** Options that the client adds to the application's own. The check for unknown options skips them. */
-const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'bigints', 'access'])
+const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'bigints', 'access', 'liveness'])
 const SINGLE: Intake = { limit: 1, waitMs: 0, isManual: false }
 
 const recordOf = ({ records }: Job): GroupRecord => records[0] as GroupRecord

@@ -105,7 +105,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
   await dataOf(cluster.api.GET('/v1/whoami'))
   const follow = async (topic: string, cursor?: string): Promise<void> => {
     const key = cluster.credentials.key()
-    const client = sessionClient(cluster.urls, cluster.credentials, output)
+    const client = sessionClient([...new Set([cluster.url, ...cluster.urls])], cluster.credentials, output)
     const onOpen = (_url: string, start: string): void => void (cursor ??= start)
     const read = { from, cursor, until, partition, onOpen, ...selection, limit: BATCH_RECORDS, waitMs: 0 }
     try {

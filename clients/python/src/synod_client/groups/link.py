@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Literal
 
 from ..brokers import Brokers, reconnect_delay
-from ..connection import SID, Connection, session_errors
+from ..connection import SID, Connection
 from ..frames import OtherFrame, RecordsFrame
 from ..problem import NoResponse, SynodError, SynodProblem, is_passing
 from ..records import without_none
@@ -173,13 +173,12 @@ class Link:
             session.state = "leaving"
 
     async def _subscribe_at(self, url: str) -> None:
-        connection = await Connection.open(url, self._brokers.access)
+        connection = await Connection.open(self._brokers.liveness[url], self._brokers.access)
         session = self._session = _Session(connection, asyncio.timeout(None), time.monotonic())
         close_code = _NORMAL_CLOSE
         try:
-            with session_errors(connection.socket):
-                async with session.reading:
-                    await self._read(session)
+            async with connection.reading(), session.reading:
+                await self._read(session)
         except SynodError:
             close_code = _WILL_RECONNECT
             raise

@@ -20,9 +20,9 @@ final class Caller {
 
   private Caller() {}
 
-  /** Arguments: {@code caller URL TOPIC ACTION}. */
+  /** Arguments: {@code caller URLS TOPIC ACTION}. */
   static void run(String[] arguments) {
-    try (SynodClient client = new SynodClient(List.of(arguments[1]), access(System.getenv()))) {
+    try (SynodClient client = new SynodClient(List.of(arguments[1].split(",")), access(System.getenv()))) {
       System.err.println(client + " " + access(System.getenv()));
       call(client, arguments[2], arguments[3]);
       System.out.println("end");
@@ -61,6 +61,10 @@ final class Caller {
     } else if (action.equals("subscribe")) {
       try (var records = client.with(key == null ? Selection.ALL : Selection.ALL.withKeys(key)).subscribe(topic)) {
         records.forEach(record -> System.out.println("record " + record.offset()));
+      }
+    } else if (action.equals("feed")) {
+      while (LINES.hasNextLine()) {
+        System.out.println("record " + client.produce(topic, List.of(NewRecord.text(LINES.nextLine()))).get(0).offset());
       }
     } else if (action.equals("token")) {
       AccessToken created = client.createToken(List.of("read:" + topic), "ada", Duration.ofMinutes(10));

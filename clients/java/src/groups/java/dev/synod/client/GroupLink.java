@@ -134,7 +134,7 @@ final class GroupLink {
         Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", group.from(), "selection", selection.members());
     subscribe.add("group", Frames.object("name", group.name(), "id", groupId, "mode", mode, "member", group.member()));
     subscribe.add("credit", Frames.object("records", 0, "bytes", 0));
-    session = new Session(connections, broker(), subscribe, null);
+    session = new Session(connections, brokers.liveness.get(broker()), subscribe, null);
   }
 
   /** Drops the frame if the client is not subscribed. */

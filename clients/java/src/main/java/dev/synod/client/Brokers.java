@@ -2,6 +2,7 @@ package dev.synod.client;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,7 +11,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,6 +30,9 @@ final class Brokers implements Interceptor {
   /** Covers one attempt. It is longer than a broker needs to report outcome-unknown. */
   private static final long TRY_TIMEOUT_MS = 10_000;
 
+  /** Applies if there is another broker to try. Liveness cannot end an attempt that has no connection yet. */
+  private static final int CONNECT_TIMEOUT_MS = 5_000;
+
   /** Limits a long poll. The wait of a call is added to its timeouts. */
   private static final long WAIT_MAX_MS = 60_000;
 
@@ -47,11 +50,13 @@ final class Brokers implements Interceptor {
 
   final List<HttpUrl> urls;
   final Reachability reachability;
+  final Map<HttpUrl, Liveness> liveness = new HashMap<>();
   private final AtomicInteger at = new AtomicInteger();
 
-  Brokers(List<HttpUrl> urls) {
+  Brokers(List<HttpUrl> urls, OkHttpClient connections) {
     this.urls = urls;
     this.reachability = new Reachability(urls);
+    urls.forEach(url -> liveness.put(url, new Liveness(url, urls, connections, () -> moveOn(urls.indexOf(url)))));
   }
 
   static List<HttpUrl> parse(List<String> addresses) {
@@ -66,7 +71,7 @@ final class Brokers implements Interceptor {
     return new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>());
   }
 
-  /** An HTTP client that records whether each request was sent. */
+  /** An HTTP client that sends each request through its Attempt. */
   static OkHttpClient connectionsOf(OkHttpClient given) {
     Dispatcher dispatcher = new Dispatcher(newThreadPool());
     // A subscription is a long-running request, and OkHttp allows only 64 concurrent requests by default.
@@ -81,10 +86,7 @@ final class Brokers implements Interceptor {
         .addNetworkInterceptor(
             chain -> {
               Attempt attempt = chain.request().tag(Attempt.class);
-              if (attempt != null) {
-                attempt.wasSent.set(true);
-              }
-              return chain.proceed(chain.request());
+              return attempt == null ? chain.proceed(chain.request()) : attempt.send(chain);
             })
         .build();
   }
@@ -101,8 +103,6 @@ final class Brokers implements Interceptor {
   interface RetryCheck {
     boolean shouldRetry(SynodException failure);
   }
-
-  private record Attempt(AtomicBoolean wasSent) {}
 
   /** Switches to the next broker, unless another call has already done so. */
   private void moveOn(int from) {
@@ -155,7 +155,7 @@ final class Brokers implements Interceptor {
     long leftMs = TimeUnit.NANOSECONDS.toMillis(giveUpAt - System.nanoTime());
     HttpUrl asked = chain.request().url();
     int timeoutMs = (int) Math.max(1, Math.min(TRY_TIMEOUT_MS + waitMs(asked), leftMs));
-    Attempt attempt = new Attempt(new AtomicBoolean());
+    Attempt attempt = new Attempt(liveness.get(broker), isHarmlessTwice(chain.request()));
     HttpUrl.Builder url = asked.newBuilder().scheme(broker.scheme()).host(broker.host()).port(broker.port());
     String prefix = broker.encodedPath();
     if (!prefix.equals("/")) {
@@ -167,7 +167,7 @@ final class Brokers implements Interceptor {
     try {
       Response response =
           chain
-              .withConnectTimeout(timeoutMs, TimeUnit.MILLISECONDS)
+              .withConnectTimeout(urls.size() > 1 ? Math.min(timeoutMs, CONNECT_TIMEOUT_MS) : timeoutMs, TimeUnit.MILLISECONDS)
               .withReadTimeout(timeoutMs, TimeUnit.MILLISECONDS)
               .withWriteTimeout(timeoutMs, TimeUnit.MILLISECONDS)
               .proceed(request);
@@ -179,7 +179,7 @@ final class Brokers implements Interceptor {
         throw SynodProblem.of(response.code(), body, request.url().toString());
       }
     } catch (IOException cause) {
-      boolean wasSent = attempt.wasSent.get();
+      boolean wasSent = attempt.wasSent();
       throw new NoResponse(broker + (wasSent ? " did not answer." : " cannot be reached."), wasSent, cause);
     }
   }

@@ -155,7 +155,7 @@ final class Feed {
     }
     if (session == null) {
       isSubscribed = false;
-      session = new Session(connections, broker, startFrame(), credit);
+      session = new Session(connections, brokers.liveness.get(broker), startFrame(), credit);
     }
     return session;
   }

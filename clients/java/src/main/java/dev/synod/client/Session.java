@@ -27,6 +27,9 @@ final class Session extends WebSocketListener {
   /** If an auth frame with this id fails, the session continues until the old token expires. */
   private static final String RENEWAL_ID = "renewal";
 
+  /** The id of the pings for Liveness. Their pongs are not passed on, because a consumer counts those of its own pings. */
+  private static final String LIVENESS_ID = "alive";
+
   private static final long OPEN_TIMEOUT_MS = 5_000;
   private static final long PING_INTERVAL_MS = 20_000;
   private static final long CLOSE_TIMEOUT_MS = 1_000;
@@ -36,6 +39,7 @@ final class Session extends WebSocketListener {
   private static final int PROBLEM_BYTES_MAX = 1 << 20;
 
   private final HttpUrl url;
+  private final Liveness liveness;
   private final Credit credit;
   private final JsonObject subscribe;
   private final WebSocket socket;
@@ -54,8 +58,9 @@ final class Session extends WebSocketListener {
   private long takenBytes;
 
   /** Starts to connect. Errors are reported by {@code next}. Only {@code done} needs the credit. */
-  Session(OkHttpClient connections, HttpUrl url, JsonObject subscribe, Credit credit) {
-    this.url = url;
+  Session(OkHttpClient connections, Liveness broker, JsonObject subscribe, Credit credit) {
+    this.url = broker.url;
+    this.liveness = broker;
     this.credit = credit;
     this.subscribe = subscribe;
     this.credentials = Credentials.renewableOf(connections);
@@ -147,13 +152,23 @@ final class Session extends WebSocketListener {
   public void onOpen(WebSocket opened, Response response) {
     token = credentials == null ? null : Credentials.sentFor(response);
     opened.send(Frames.encode(subscribe));
+    Liveness.Waiter waiter =
+        new Liveness.Waiter(
+            () -> opened.send(Frames.encode(Frames.object("type", "ping", "id", LIVENESS_ID))),
+            () -> end(opened, new NoResponse(url + " has stopped responding.", true, null)));
+    liveness.watch(waiter);
+    ended.thenRun(() -> liveness.unwatch(waiter));
   }
 
   @Override
   public void onMessage(WebSocket from, ByteString message) {
+    liveness.heard();
     Frame frame;
     try {
       frame = Frames.decode(message);
+      if (frame.header().has("id") && frame.header().get("id").getAsString().equals(LIVENESS_ID)) {
+        return;
+      }
       switch (frame.type()) {
         case "subscribed", "events", "complete" -> waiting.add(frame);
         case "records" -> {

@@ -65,7 +65,11 @@ public final class SynodClient implements AutoCloseable {
   }
 
   SynodClient(List<String> urls, OkHttpClient given, Access access, Executor senders) {
-    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access), new SharedRequests(given, senders));
+    this(Brokers.parse(urls), Credentials.secure(Brokers.connectionsOf(given), access), new SharedRequests(given, senders));
+  }
+
+  private SynodClient(List<HttpUrl> urls, OkHttpClient connections, SharedRequests shared) {
+    this(new Brokers(urls, connections), connections, shared);
   }
 
   private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared) {

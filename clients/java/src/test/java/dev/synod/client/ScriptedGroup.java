@@ -47,7 +47,8 @@ final class ScriptedGroup implements AutoCloseable {
     List<String> urls = List.of(server.url("/").toString());
     client = new SynodClient(urls);
     LongSupplier clockMs = () -> runMs.getAsLong() + skippedMs.get();
-    consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls)), new OkHttpClient(), "t", Selection.ALL, group, intake, clockMs);
+    OkHttpClient http = new OkHttpClient();
+    consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls), http), http, "t", Selection.ALL, group, intake, clockMs);
     accept();
   }
 

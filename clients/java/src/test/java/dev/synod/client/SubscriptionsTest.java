@@ -78,7 +78,7 @@ public class SubscriptionsTest {
   public void creditOfMoreThanOneGibibyteIsGivenBack() throws Exception {
     Credit credit = new Credit(1_000, Integer.MAX_VALUE);
     try (FakeBroker broker = new FakeBroker()) {
-      Session session = new Session(new OkHttpClient(), HttpUrl.get(broker.urls().get(0)), subscribeFrame(), credit);
+      Session session = new Session(new OkHttpClient(), onlyBroker(HttpUrl.get(broker.urls().get(0))), subscribeFrame(), credit);
       session.next();
       session.done(1 << 30);
       assertEquals("subscribe", broker.frames.take().get("type").getAsString());
@@ -99,12 +99,16 @@ public class SubscriptionsTest {
     OkHttpClient connections = new OkHttpClient();
     try (FakeBroker broker = new FakeBroker()) {
       HttpUrl url = HttpUrl.get(broker.urls().get(0));
-      Session session = new Session(connections, url, subscribeFrame(), Credit.DEFAULT);
+      Session session = new Session(connections, onlyBroker(url), subscribeFrame(), Credit.DEFAULT);
       session.next();
       WebSocket socket = connections.newWebSocket(new Request.Builder().url(url).build(), new WebSocketListener() {});
       assertThrows(OutOfMemoryError.class, () -> session.onMessage(socket, tooLarge));
       assertThrows(SynodException.class, session::next);
     }
+  }
+
+  private static Liveness onlyBroker(HttpUrl url) {
+    return new Liveness(url, List.of(url), new OkHttpClient(), () -> {});
   }
 
   private static JsonObject subscribeFrame() {
