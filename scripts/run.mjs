@@ -92,6 +92,10 @@ const PROGRAMS = {
       'bench/throughput/overload',
       'throughput and memory when a broker is offered more than it can store',
     ],
+    pauses: [
+      'bench/pauses/main',
+      'the pause of each client when its broker fails, also on Apache Kafka (needs root)',
+    ],
     profile: ['bench/throughput/profile', 'where the leader spends its CPU time'],
     recovery: [
       'bench/failures/recovery',

@@ -11,8 +11,11 @@ export async function formatApacheKafka(
   count: number,
   jvmFlags?: string[],
   settings: Parameters<typeof writeProperties>[1] = {},
+  /** `host:port` of each broker, and then of each controller. The default is free ports of this machine. */
+  listeners?: readonly string[],
 ): Promise<{ readonly addresses: readonly string[]; readonly commands: readonly Command[] }> {
-  const free = (await freePorts(2 * count, '127.0.0.1', new Set())).map((port) => `127.0.0.1:${port}`)
+  const free =
+    listeners ?? (await freePorts(2 * count, '127.0.0.1', new Set())).map((port) => `127.0.0.1:${port}`)
   const [addresses, controllers] = [free.slice(0, count), free.slice(count)]
   const clusterId = randomBytes(16).toString('base64url')
   const commands = addresses.map(async (address, index) => {

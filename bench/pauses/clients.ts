@@ -1,0 +1,154 @@
+// The clients whose pauses are measured. A Kafka program takes the brokers, a group and its settings as arguments. It sends a record to
+// the topic `out` twice per second and prints `stored` for each receipt. It prints `record OFFSET` for each record of the topic `in`.
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { LANGUAGES, scriptOf } from '../../test/clients/runner/languages.ts'
+import { installedJars, SMALL_JVM } from '../../test/stress/outside/kafka/java.ts'
+import { nodePackage, OUTSIDE, pythonEnvironment } from '../../test/stress/outside/prepare.ts'
+import { documentedProxies } from '../../test/stress/outside/proxies/proxies.ts'
+import { MAIN } from '../../test/support/dev-cluster.ts'
+import { TICK_MS, workerTopic, type Cluster } from './cluster.ts'
+
+const SOURCES = resolve('bench/pauses')
+const BUILT = join(OUTSIDE, '.cache', 'pauses')
+const LIBRARY_NAMES = { typescript: 'TypeScript', python: 'Python', go: 'Go', java: 'Java' }
+
+const python = () =>
+  join(pythonEnvironment('kafka-python', join(OUTSIDE, 'kafka/python/requirements.txt')), 'python')
+const jars = () => join(installedJars('kafka'), '*')
+
+/** Each runs twice: with its defaults, and with the settings that the manual recommends. */
+export const KAFKA_CLIENTS = [
+  {
+    name: 'Java client',
+    words: () => ['java', ...SMALL_JVM, '-cp', `${BUILT}:${jars()}`, 'Ticks'],
+    tuned: [
+      'request.timeout.ms=5000',
+      'socket.connection.setup.timeout.ms=2000',
+      'socket.connection.setup.timeout.max.ms=2000',
+    ],
+  },
+  {
+    name: 'librdkafka',
+    words: () => [python(), join(SOURCES, 'ticks.py')],
+    tuned: [
+      'socket.timeout.ms=5000',
+      'socket.connection.setup.timeout.ms=2000',
+      'topic.metadata.refresh.interval.ms=3000',
+    ],
+  },
+  {
+    name: 'franz-go',
+    words: () => [join(BUILT, 'ticks')],
+    tuned: [
+      'RequestTimeoutOverhead=2s',
+      'ProduceRequestTimeout=3s',
+      'FetchMaxWait=1s',
+      'DialTimeout=2s',
+      'MetadataMinAge=1s',
+    ],
+  },
+  {
+    name: 'kafkajs',
+    words: () => [process.execPath, fileURLToPath(new URL('ticks.js', import.meta.url))],
+    tuned: ['requestTimeout=5000', 'maxWaitTimeInMs=1000'],
+  },
+]
+
+/** Installs and builds all clients, which needs the network. */
+export function prepareClients(): void {
+  const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: ['ignore', 2, 2] })
+  for (const language of LANGUAGES) run('sh', scriptOf(language, 'conformance/prepare'))
+  run('javac', '-proc:none', '-cp', jars(), '-d', BUILT, join(SOURCES, 'Ticks.java'))
+  run('go', 'build', '-C', join(OUTSIDE, 'kafka/go'), '-o', join(BUILT, 'ticks'), join(SOURCES, 'ticks.go'))
+  python()
+  nodePackage('eventsource')
+}
+
+/** One row of the table. */
+export interface Client {
+  readonly name: string
+  /** A number that rises whenever the client gets a receipt or a new record. Undefined before the first. */
+  progress(): number | undefined
+}
+
+/** Follows the last offset that a program has printed, so that records which it gets again count for nothing. */
+function byOffset(name: string, lines: readonly string[], pattern = /^record (\d+)/): Client {
+  const progress = () => {
+    const line = lines.findLast((each) => pattern.test(each))
+    return line === undefined ? undefined : Number(pattern.exec(line)![1])
+  }
+  return { name, progress }
+}
+
+/** Starts those whose names match. */
+export async function startKafkaClients(cluster: Cluster, only: RegExp): Promise<Client[]> {
+  const clients: Client[] = []
+  for (const { name, words, tuned } of KAFKA_CLIENTS)
+    for (const [suffix, settings] of [
+      ['', []],
+      [', tuned', tuned],
+    ] as const) {
+      if (!only.test(name + suffix)) continue
+      const args = [cluster.kafkaAddresses.join(), await cluster.newGroup(), ...settings]
+      const { lines } = cluster.run(name + suffix, [...words(), ...args])
+      const progress = () => (lines.includes('stored') ? lines.lastIndexOf('stored') : undefined)
+      clients.push(
+        { name: `${name} producer${suffix}`, progress },
+        byOffset(`${name} consumer${suffix}`, lines),
+      )
+    }
+  return clients
+}
+
+/** The libraries run as the callers of their conformance cases, if their names match. */
+export function startSynodClients(cluster: Cluster, only: RegExp): Client[] {
+  const urls = cluster.urls.join()
+  const libraries = LANGUAGES.flatMap((language) =>
+    Object.entries({
+      producer: ['out', 'feed'],
+      subscriber: ['in', 'subscribe'],
+      worker: [workerTopic(language), 'work'],
+    }).flatMap(([role, args]) => {
+      const name = `${LIBRARY_NAMES[language]} ${role}`
+      if (!only.test(name)) return []
+      const program = cluster.run(name, [
+        'sh',
+        scriptOf(language, 'conformance/run'),
+        'caller',
+        urls,
+        ...args,
+      ])
+      const feed = async () => {
+        for (; program.isRunning; await sleep(TICK_MS)) program.write('x\n')
+      }
+      if (role === 'producer') void feed()
+      return byOffset(name, program.lines)
+    }),
+  )
+  const tail = cluster.run('tail', [process.execPath, MAIN, 'tail', 'in', '--url', urls])
+  return [...libraries, byOffset('`synod tail`', tail.lines, /^0@(\d+)/), startEventSource(cluster)]
+}
+
+/** An EventSource knows one address, so it reads through the manual's HAProxy, which here prefers the first broker. */
+function startEventSource(cluster: Cluster): Client {
+  const { program, file, args, configuration } = documentedProxies().find(
+    (each) => each.program === 'haproxy',
+  )!
+  const adapted = configuration
+    .replaceAll(/127\.0\.0\.1:808(\d)/g, (_, index: string) => new URL(cluster.urls[Number(index)]!).host)
+    .replace('defaults\n', 'defaults\n  balance first\n')
+  writeFileSync(join(cluster.folder, file), adapted)
+  const proxy = cluster.run(program, [program, ...args])
+  const { EventSource } = nodePackage('eventsource') as {
+    EventSource: new (url: string) => { onmessage: () => void; close(): void }
+  }
+  const source = new EventSource('http://127.0.0.1:8000/v1/topics/in/events')
+  let count: number | undefined
+  source.onmessage = () => void (count = (count ?? 0) + 1)
+  void proxy.ended.then(() => source.close())
+  return { name: '`EventSource` behind HAProxy', progress: () => count }
+}

@@ -1,0 +1,20 @@
+// A producer and a consumer with kafkajs. clients.ts describes the arguments and the output.
+import { setTimeout as sleep } from 'node:timers/promises'
+import kafkajs from 'kafkajs'
+
+const [brokers, groupId, ...more] = process.argv.slice(2) as [string, string, ...string[]]
+const settings = Object.fromEntries(
+  more.map((setting) => [setting.split('=')[0]!, Number(setting.split('=')[1])]),
+)
+const kafka = new kafkajs.Kafka({ brokers: brokers.split(','), ...settings })
+
+const consumer = kafka.consumer({ groupId, ...settings })
+await consumer.subscribe({ topic: 'in' })
+await consumer.run({ eachMessage: async ({ message }) => console.log(`record ${message.offset}`) })
+
+const producer = kafka.producer()
+await producer.connect()
+for (; ; await sleep(500))
+  await producer
+    .send({ topic: 'out', messages: [{ value: 'x' }] })
+    .then(() => console.log('stored'), console.error)
