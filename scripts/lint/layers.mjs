@@ -38,7 +38,7 @@ export const ORDER = {
   ],
   'src/api/service': [
     ['ports.ts', 'options.ts', 'log-reads.ts'],
-    'resources',
+    ['resources', 'isolation.ts'],
     'service.ts',
     'caller.ts',
     ['audit.ts', 'schemas'],

@@ -1,9 +1,10 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Timers } from '../../base/time/clock.ts'
+import { PauseDetector } from '../../base/time/pause-detector.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Ports } from './ports.ts'
 
-/** A shorter loss of the links, such as after a pause of this process, moves no client. */
+/** A shorter loss of the links moves no client. */
 const LASTING_MS = 1_500
 /** A new client stays this long. If the other brokers are really down, it comes back, and this limits how often it can. */
 const STAY_MS = 2_000
@@ -17,12 +18,14 @@ export class Isolation {
   readonly #timers: Timers
   /** When each watcher was added. */
   readonly #watchers = new Map<() => void, number>()
+  readonly #pauses: PauseDetector
   #sinceMs: number | undefined
   #hasLasted = false
 
   constructor(ports: Pick<Ports, 'cluster'>, timers: Timers) {
     this.#ports = ports
     this.#timers = timers
+    this.#pauses = new PauseDetector(LASTING_MS, timers.nowMs())
   }
 
   get isCutOff(): boolean {
@@ -46,6 +49,8 @@ export class Isolation {
   /** Call it about once per second. */
   sweep(): void {
     const nowMs = this.#timers.nowMs()
+    // A process that was blocked has not read its peers' heartbeats yet, so an overloaded broker would take itself for cut off.
+    if (this.#pauses.check(nowMs) > 0 && !this.#hasLasted) this.#sinceMs = undefined
     this.#sinceMs = this.#ports.cluster.isInMinority() ? (this.#sinceMs ?? nowMs) : undefined
     this.#hasLasted = nowMs - (this.#sinceMs ?? nowMs) >= LASTING_MS
     if (!this.#hasLasted) return
