@@ -46,7 +46,7 @@ func call(ctx context.Context, urls, topic, action string) error {
 			if err != nil {
 				return err
 			}
-			fmt.Println("record", receipts[0].Offset)
+			fmt.Println("record", *receipts[0].Offset)
 		}
 		return nil
 	case "token":

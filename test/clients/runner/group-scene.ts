@@ -51,7 +51,7 @@ interface Line {
   /** The worker gets nothing more on its present connection. */
   holdReplies(): void
   releaseReplies(): void
-  /** Nothing passes any more, on old or new connections, and none is closed. */
+  /** From now on nothing passes, on old or new connections, and none is closed. */
   vanish(): void
   /** The next transaction gets `delivery-lost` although the worker holds its input: before it reaches the broker, or after its commit. */
   loseTransaction(part: 'request' | 'response'): void
