@@ -30,7 +30,7 @@ channels:
       - 1013: the broker is overloaded: reconnect with backoff, preferably to another broker
       - 4100: a temporary error occurred: reconnect with backoff
       - 4101: no traffic in either direction for 40 s: reconnect with backoff
-      - 4102: the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker
+      - 4102: the broker is cut off from the others, or has found no leader for 30 s: reconnect with backoff, preferably to another broker
       - 4103: the token has expired, or `auth` did not arrive within 5 s: reconnect with a new token
       - 4500: the client sent an invalid frame: fix it before reconnecting
       - 4501: the credentials are missing, wrong or revoked: get others before reconnecting

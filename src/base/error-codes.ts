@@ -263,7 +263,7 @@ export const ERRORS = {
     title: 'The partition has no majority',
     cause:
       'The broker cannot reach a majority of the replicas, so it cannot commit. Committed records remain ' +
-      'readable. A WebSocket that cannot read for 30 s for lack of a leader or a majority is closed with 4102, ' +
+      'readable. A reader that waits for more gets this error, and a WebSocket is closed with 4102, ' +
       'because another broker may be better connected.',
     hint: 'Bring the missing brokers back, then retry. See GET /v1/brokers or `synod doctor`.',
   }),
