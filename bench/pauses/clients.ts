@@ -144,11 +144,23 @@ function startEventSource(cluster: Cluster): Client {
   writeFileSync(join(cluster.folder, file), adapted)
   const proxy = cluster.run(program, [program, ...args])
   const { EventSource } = nodePackage('eventsource') as {
-    EventSource: new (url: string) => { onmessage: () => void; close(): void }
+    EventSource: new (url: string) => {
+      readyState: number
+      CLOSED: number
+      onmessage: () => void
+      close(): void
+    }
   }
-  const source = new EventSource('http://127.0.0.1:8000/v1/topics/in/events')
   let count: number | undefined
-  source.onmessage = () => void (count = (count ?? 0) + 1)
-  void proxy.ended.then(() => source.close())
+  // An EventSource gives up after an error page of the proxy, so a page must then open a new one.
+  const read = async () => {
+    while (proxy.isRunning) {
+      const source = new EventSource('http://127.0.0.1:8000/v1/topics/in/events?from=latest')
+      source.onmessage = () => void (count = (count ?? 0) + 1)
+      while (proxy.isRunning && source.readyState !== source.CLOSED) await sleep(TICK_MS)
+      source.close()
+    }
+  }
+  void read()
   return { name: '`EventSource` behind HAProxy', progress: () => count }
 }
