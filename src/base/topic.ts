@@ -16,6 +16,8 @@ export const RESERVED_TOPIC_PREFIX = '_synod.'
 export const AUDIT_TOPIC = '_synod.audit'
 /** Holds the records that are not due yet, as ordinary records. */
 export const SCHEDULES_TOPIC = '_synod.schedules'
+/** The internal topics that hold records, as users' topics do. The others have state machines of their own. */
+export const INTERNAL_RECORD_TOPICS = [AUDIT_TOPIC, SCHEDULES_TOPIC] as const
 
 export function isInternalTopic(name: string): boolean {
   return name.startsWith(RESERVED_TOPIC_PREFIX)

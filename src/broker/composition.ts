@@ -189,7 +189,7 @@ export class Composition {
       if (!hasPeers) throw withSalvageAdvice(this.#options.config.dataFolder, error.message)
       await this.node.voteEligibility.fence(error.message)
       throw new DamagedStoreError(
-        `${error.message} Start the broker again to rebuild its damaged store from the other brokers.`,
+        `${error.message} Start the broker again to rebuild its damaged store from the other brokers. If theirs are damaged too, see docs/guides/damage.md.`,
       )
     }
   }

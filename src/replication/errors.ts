@@ -58,7 +58,7 @@ export function topicDeleted(name: string): SynodError {
 /** `what` is the start of a sentence, such as 'The offset cannot be found'. */
 export function replicaDamaged(what: string, cause: unknown): SynodError {
   return new SynodError('replica-damaged', `${what} on this broker: its disk is damaged.`, {
-    hint: 'Retry in a moment, or ask another broker. The broker repairs the damage when it reaches another replica.',
+    hint: 'Retry in a moment, or ask another broker. The broker repairs the damage when it reaches another replica. If there is none, see `synod salvage --help`.',
     retryAfterMs: 1_000,
     cause,
   })

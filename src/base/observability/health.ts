@@ -97,7 +97,8 @@ export const CONDITIONS = {
   },
   'damaged-entries': {
     level: 'warning',
-    advice: 'Check the disk and synod_damaged_entries.',
+    advice:
+      'Check the disk. If synod_damaged_entries does not fall, see docs/guides/damage.md#salvaging-a-data-folder.',
     ended: 'No corrupt log entry waits for its repair.',
   },
   abstaining: {

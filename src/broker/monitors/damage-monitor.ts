@@ -57,7 +57,7 @@ export class DamageMonitor {
   #warn(count: number, first: string): void {
     this.#parts.conditions.set(
       'damaged-entries',
-      `Found ${count} corrupt log entries (first: ${first}). They are not served, and are being repaired from other replicas.`,
+      `Found ${count} corrupt log entries (first: ${first}). There may be more. They are not served, and are repaired if another replica has them.`,
     )
   }
 

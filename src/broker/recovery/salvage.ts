@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { removeDurably, renameDurably } from '../../base/files.ts'
 import { CONTROLLER_GROUP, NO_SLOT, slot, type GroupId } from '../../base/ids.ts'
-import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../../base/topic.ts'
+import { INTERNAL_RECORD_TOPICS, isInternalTopic, type Topic } from '../../base/topic.ts'
 import { compareBallots, type Ballot } from '../../consensus/paxos/ballot.ts'
 import type { Write } from '../../consensus/paxos/effects.ts'
 import { chainEntry, FIRST_CHAIN } from '../../consensus/paxos/entry.ts'
@@ -33,6 +33,7 @@ export interface SalvageLoss {
 }
 
 export interface SalvageReport {
+  readonly brokerId: number
   readonly losses: readonly SalvageLoss[]
   readonly intactPartitionCount: number
   /** How many of the latest changes of topics, API keys and brokers are lost. */
@@ -115,7 +116,14 @@ async function writeGroups(store: LogStore, { groups, hasIndex }: StoreRemains):
     }
   const peers = peerAddresses(metadata, { brokerId, seeds: [] })
   if (peers.length > 0) await store.notes.write('salvaged', peers)
-  return { losses, intactPartitionCount, lostMetadataEntryCount, hasIndex, needsRecovery: peers.length > 0 }
+  return {
+    brokerId,
+    losses,
+    intactPartitionCount,
+    lostMetadataEntryCount,
+    hasIndex,
+    needsRecovery: peers.length > 0,
+  }
 }
 
 async function loadMetadata(remains: GroupRemains | undefined): Promise<Metadata> {
@@ -143,7 +151,8 @@ async function writePartition(
     await append(store, group, { kind: 'state', state: soleVoterState(store) })
     return { gaps: [], lostFrom: 0 }
   }
-  if ((isInternalTopic(name) && name !== AUDIT_TOPIC) || (await remains.isComplete())) {
+  const holdsRecords = !isInternalTopic(name) || INTERNAL_RECORD_TOPICS.some((each) => each === name)
+  if (!holdsRecords || (await remains.isComplete())) {
     const lostEntryCount = await writeMachineLog(store, remains)
     return lostEntryCount === 0 ? undefined : { gaps: [], lostEntryCount }
   }

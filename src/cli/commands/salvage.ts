@@ -37,8 +37,8 @@ function reportText(report: SalvageReport, target: string): string {
     ? 'If the broker crashed, writes of its last second may be missing without being listed.'
     : 'The index is lost, so any number of the latest writes may be missing without being listed.'
   const next = needsRecovery
-    ? `The cluster had other brokers. Stop them all, and run this with the broker's usual settings:\n  ${sh`synod unsafe-recover --data-folder ${target}`}`
-    : `Start the broker on it, with its usual settings:\n  ${sh`synod serve --data-folder ${target}`}`
+    ? `The cluster had other brokers. Stop them all, and run this with the broker's usual settings:\n  ${sh`synod unsafe-recover --broker-id ${report.brokerId} --data-folder ${target}`}`
+    : `Start the broker on it, with its usual settings:\n  ${sh`synod serve --broker-id ${report.brokerId} --data-folder ${target}`}`
   return [
     rows.length === 0 ? 'Nothing is known to be lost.' : table(['partition', 'lost'], rows),
     `Partitions without a known loss: ${withCommas(intactPartitionCount)}\n${unlisted}`,

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
-import { AUDIT_TOPIC, SCHEDULES_TOPIC, type Topic } from '../../base/topic.ts'
+import { INTERNAL_RECORD_TOPICS, type Topic } from '../../base/topic.ts'
 import { partitionName, type Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { CopyLog } from './copies/copy-log.ts'
@@ -60,7 +60,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
     ...lookupsIn(node.metadata),
   })
   hosting.setDefaultKind(records)
-  for (const name of [AUDIT_TOPIC, SCHEDULES_TOPIC] as const) hosting.addKind({ ...records, name })
+  for (const name of INTERNAL_RECORD_TOPICS) hosting.addKind({ ...records, name })
 
   return () => {
     const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, { scanner, compressor })

@@ -24,8 +24,8 @@ function overwrite(folder: string, text: string): string {
   return path
 }
 
-async function started(t: TestContext, folder: string) {
-  const broker = await launchBroker(folder)
+async function started(t: TestContext, folder: string, args: readonly string[] = []) {
+  const broker = await launchBroker(folder, args)
   t.after(() => broker.stop())
   return broker
 }
@@ -70,6 +70,35 @@ test('a single broker with a damaged store names the command, which keeps every 
   assert.deepEqual(await stored(url, 'untouched'), ['0 kept'])
   assert.equal((await call(url, '/v1/topics/orders/groups/billing')).status, 200)
   assert.match((await runSynod(['salvage', target, '--to', `${target}-2`])).err, /in use by another broker/)
+})
+
+test('a record that the archive has is not lost, and a lost schedule leaves the others working', async (t) => {
+  const [folder, target] = [join(tempDir(t), 'data'), join(tempDir(t), 'saved')]
+  const args = ['--archive-target', tempDir(t)]
+  const broker = await started(t, folder, args)
+  const schedule = async (url: string, text: string) =>
+    assert.equal(
+      (await call(url, '/v1/topics/orders/records?delay=1h', { method: 'POST', body: text })).status,
+      202,
+    )
+  await createTopic(broker.url, 'orders', { config: { archive: true, archiveWithinMs: 1_000 } })
+  await produce(broker.url, 'orders', 'archived order')
+  for (const text of ['lost reminder', 'kept reminder']) await schedule(broker.url, text)
+  await within(30_000, async () =>
+    assert.match(
+      (await runSynod(['topic', 'files', 'orders', '--json', '--url', broker.url])).out,
+      /\w\.parquet/,
+    ),
+  )
+  await broker.stop()
+  for (const text of ['archived order', 'lost reminder']) overwrite(folder, text)
+
+  const { out } = await runSynod(['salvage', folder, '--to', target])
+  assert.match(out, /^partition +lost\n_synod.schedules\/\d+ +offset \d+\n\n/)
+  const { url } = await started(t, target, args)
+  assert.deepEqual(await stored(url, 'orders'), ['0 archived order'])
+  await schedule(url, 'new reminder')
+  assert.equal(((await call(url, '/v1/topics/orders/schedules')).body['items'] as unknown[]).length, 2)
 })
 
 test('the salvaged folder of a cluster never meets its former peers, and starts after an unsafe recovery', (t) =>

@@ -10,7 +10,7 @@ import { NotesOnDisk, raiseDoubt } from '../notes.ts'
 import type { StoreFiles, StoreOptions } from '../options.ts'
 import { clearSetAside, keepDamagedLog } from '../recovery/set-aside.ts'
 import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
-import { CrashLoopGuard } from './crash-loop-guard.ts'
+import { CrashLoopGuard, isCorruption } from './crash-loop-guard.ts'
 import { LevelDerivedDatabase } from './level-derived.ts'
 import { openLevelIndex } from './level-index.ts'
 import { LevelKeyValue, rejectIfLocked, type LevelOptions } from './level-key-value.ts'
@@ -122,7 +122,7 @@ async function prepareJournal(
     if (damagedAfter === undefined) continue
     const copy = await keepDamagedLog(folder, path)
     warn(
-      `A part of ${path} is damaged. The broker uses its intact writes, and keeps the file as ${copy}. See docs/guides/damage.md.`,
+      `A part of ${path} is damaged. The broker skips that part, and keeps the file as ${copy}. See docs/guides/damage.md.`,
     )
   }
   await rewriteFlawed(journal, warn)
@@ -138,6 +138,11 @@ function failureOf(folder: string, error: Error): Error {
   }
   const isFromLevel = 'code' in error && String(error.code).startsWith('LEVEL_')
   if (!isFromLevel) return error
+  if (isCorruption(error))
+    return new DataFolderError(
+      `A file in the data folder ${folder} is damaged (${error.message}). Start the broker again: it then checks its files, and says what to do.`,
+      { cause: error },
+    )
   return new DataFolderError(`The data folder ${folder} cannot be written (${error.message}).`, {
     cause: error,
   })

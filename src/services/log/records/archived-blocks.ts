@@ -91,8 +91,8 @@ export class ArchivedBlocks {
     return this.#files.size - this.list.length - (this.planned === undefined ? 0 : 1)
   }
 
-  allRows() {
-    return [...this.progress.allRows(), ...this.#files.allRows()]
+  fileRows() {
+    return this.#files.allRows()
   }
 
   files(): Iterable<ArchivedBlock> {

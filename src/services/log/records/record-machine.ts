@@ -331,13 +331,17 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.archive.trim(this.logStart)
   }
 
-  /** The state of a partition that has only this one's start and archive, and takes a copy of its other records from `offset` on. */
+  /** The state of a partition that reads all of this one's archived records from the archive, and takes a copy of the others from `offset` on. */
   withoutLocalRecords(): { readonly rows: readonly Row[]; readonly offset: number } {
-    const offset = Math.max(this.logStart, this.archive.progress.value.localFrom)
+    const offset = Math.max(this.logStart, this.archive.archivedBelow(this.logStart))
     const blank = new RecordMachine({ dedupWindowMs: 1, dedupWindowCount: 1 })
     blank.#shownFrom.raise(this.logStart)
     blank.#restoredBelow.raise(offset)
-    return { rows: [...blank.allRows(), ...this.archive.allRows()], offset }
+    blank.archive.progress.set({
+      ...this.archive.progress.value,
+      ...(offset > this.logStart && { localFrom: offset }),
+    })
+    return { rows: [...blank.allRows(), ...this.archive.fileRows()], offset }
   }
 
   override restore(rows: readonly Row[], applied: AppliedPoint): void {
