@@ -104,7 +104,7 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, port
   )
   gauge(
     'replicas_stopped',
-    'Replicas on this broker whose state machine has failed.',
+    'Replicas on this broker that have failed or diverged.',
     () => node.registry.stoppedAt(self.broker).length,
   )
   gauge(

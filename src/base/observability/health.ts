@@ -67,7 +67,7 @@ export const CONDITIONS = {
   },
   'replicas-stopped': {
     level: 'problem',
-    advice: 'This is a bug, and no data is lost yet. See docs/guides/recovery.md#a-stopped-partition.',
+    advice: 'The replica keeps its data. See docs/guides/recovery.md#a-stopped-partition.',
     ended: 'This broker no longer has a stopped replica.',
   },
   'replicas-differ': {
@@ -103,7 +103,8 @@ export const CONDITIONS = {
   },
   abstaining: {
     level: 'problem',
-    advice: 'Start the other brokers. See docs/guides/damage.md#an-unreadable-last-write.',
+    advice:
+      'Start the other brokers. If one has lost its disk, see docs/guides/damage.md#an-unreadable-last-write.',
     ended: 'The other replicas have shown that this broker lacks nothing that it confirmed: it votes again.',
   },
   fenced: {

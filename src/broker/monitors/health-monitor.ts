@@ -71,7 +71,7 @@ export class HealthMonitor {
     this.#setPartitions(
       'replicas-stopped',
       registry.stoppedAt(self.broker),
-      'a replica here whose state machine has failed',
+      'a replica here that has failed or diverged',
       0,
     )
     this.#setPartitions(

@@ -332,7 +332,7 @@ function checkNeeded({ metadata, partitions, lostBrokers }: RecoveryPlan): void 
     'The metadata and all partitions have a majority: nothing is lost.',
     lostBrokers.length === 0
       ? 'No recovery is needed.'
-      : `Replace the disk of broker ${lostBrokers.join(', ')}, or remove it with force.`,
+      : `Replace the disk of broker ${lostBrokers.join(', ')}, or remove it with force. If a broker is abstaining, see docs/guides/damage.md#an-unreadable-last-write.`,
   )
 }
 

@@ -35,7 +35,7 @@ function reportText(report: SalvageReport, target: string): string {
     ])
   const unlisted = hasIndex
     ? 'If the broker crashed, writes of its last second may be missing without being listed.'
-    : 'The index is lost, so any number of the latest writes may be missing without being listed.'
+    : 'The index is lost, so any number of the latest writes may be missing without being listed. Check that revoked API keys are still revoked.'
   const next = needsRecovery
     ? `The cluster had other brokers. Stop them all, and run this with the broker's usual settings:\n  ${sh`synod unsafe-recover --broker-id ${report.brokerId} --data-folder ${target}`}`
     : `Start the broker on it, with its usual settings:\n  ${sh`synod serve --broker-id ${report.brokerId} --data-folder ${target}`}`

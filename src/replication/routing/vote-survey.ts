@@ -15,7 +15,7 @@ const PAUSE_MS = { min: 50, max: 400 }
 const TIMEOUT_MS = 2_000
 const GROUPS_AT_ONCE = 1_000
 /**
- * How long a store with a torn last write waits for the other voters. An ordinary power cut leaves such a write, and must not need a
+ * How long a store with a torn last write waits for a voter that does not answer. An ordinary power cut leaves such a write, and must not need a
  * broker that never returns. A store with a damaged last write waits without a limit.
  */
 export const TORN_WAIT_MS = 5_000
@@ -38,6 +38,8 @@ export class VoteSurvey {
   /** Replies with null for a group that does not run at the broker, or whose store is fenced. */
   readonly #call: Call<readonly GroupId[], readonly (VoteSummary | null)[]>
   #task: BackgroundTask | undefined
+  /** When the surveys began, or all voters last answered one. */
+  #answeredAtMs = 0
 
   constructor(parts: Parts) {
     const { calls, registry, voteEligibility } = parts
@@ -56,10 +58,11 @@ export class VoteSurvey {
   start(knowsAllGroups: () => boolean): void {
     const { voteEligibility, tasks, clock } = this.#parts
     if (voteEligibility.doubt === undefined) return
-    const endMs = voteEligibility.doubt === 'torn' ? clock.nowMs() + TORN_WAIT_MS : Infinity
+    const waitMs = voteEligibility.doubt === 'torn' ? TORN_WAIT_MS : Infinity
+    this.#answeredAtMs = clock.nowMs()
     this.#task = tasks.add({
       subject: () => "The check of this broker's last write",
-      run: () => (clock.nowMs() < endMs ? this.#settle(knowsAllGroups()) : this.#end()),
+      run: () => (clock.nowMs() < this.#answeredAtMs + waitMs ? this.#settle(knowsAllGroups()) : this.#end()),
       pauseMs: PAUSE_MS,
       reportsWaiting: true,
     })
@@ -85,7 +88,7 @@ export class VoteSurvey {
 
   /** Gives each replica the answers of its voters, and adds the brokers that did not respond to `silent`. */
   async #survey(replicas: readonly AnyReplica[], silent: Set<BrokerId>): Promise<void> {
-    const { calls } = this.#parts
+    const { calls, clock } = this.#parts
     const answers = new Map(replicas.map(({ group }) => [group, new Map<BrokerId, VoteSummary>()]))
     const voters = replicas.flatMap(({ group, paxos }) =>
       paxos.configuration.voters.flatMap(({ broker }) => (broker === calls.self ? [] : { broker, group })),
@@ -104,6 +107,11 @@ export class VoteSurvey {
       ),
     )
     for (const replica of replicas) replica.surveyed(answers.get(replica.group)!)
+    const isAnswered = ({ group, paxos }: AnyReplica) =>
+      paxos.configuration.voters.every(
+        ({ broker, store }) => broker === calls.self || answers.get(group)!.get(broker)?.store === store,
+      )
+    if (replicas.every(isAnswered)) this.#answeredAtMs = clock.nowMs()
   }
 
   async #end(): Promise<void> {

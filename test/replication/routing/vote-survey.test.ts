@@ -46,11 +46,11 @@ test('a broker with a damaged last write abstains until the broker with the othe
 })
 
 test('a broker in doubt elects no leader that lacks what another voter has reported', async (t) => {
-  const { cluster, topic, continues } = await afterPowerCut(t, { 2: 'damaged' }, true)
+  const { cluster, topic, continues } = await afterPowerCut(t, { 2: 'torn' }, true)
   cluster.network.loses = (from, to, group) =>
     group === topic.partitions[0]!.group && (from === 1 || to === 1)
   for (const id of cluster.ids) await cluster.open(id)
-  await cluster.pass(TORN_WAIT_MS)
+  await cluster.pass(2 * TORN_WAIT_MS)
   assert.throws(() => cluster.leaderOf(topic))
   cluster.network.loses = () => false
   await continues()

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
+import { encodeDeletion } from '../../../src/replication/storage/journal/journal-record.ts'
+import { recordKey } from '../../../src/replication/storage/keys.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { within } from '../../support/eventually.ts'
 import { launchBroker } from '../../support/served-broker.ts'
@@ -99,6 +102,23 @@ test('a record that the archive has is not lost, and a lost schedule leaves the 
   assert.deepEqual(await stored(url, 'orders'), ['0 archived order'])
   await schedule(url, 'new reminder')
   assert.equal(((await call(url, '/v1/topics/orders/schedules')).body['items'] as unknown[]).length, 2)
+})
+
+test('a value that imitates the deletion of the metadata deletes nothing', async (t) => {
+  const [folder, target] = [join(tempDir(t), 'data'), join(tempDir(t), 'saved')]
+  const broker = await started(t, folder)
+  await createTopic(broker.url, 'evil')
+  const key = recordKey(1_000_000)
+  const deletion = encodeDeletion(key, CONTROLLER_GROUP, 1, 0)
+  const body = Buffer.concat([Buffer.of(1, key.length), key, Buffer.of(deletion.length), deletion])
+  await call(broker.url, '/v1/topics/evil/records', { method: 'POST', body })
+  await broker.stop()
+  const [path, bytes] = [...journalFiles(folder)].find(([, each]) => each.includes(body))!
+  writeFileSync(path, bytes.fill(0, bytes.indexOf(body) - 80, bytes.indexOf(body)))
+  assert.match(
+    (await runSynod(['salvage', folder, '--to', target])).out,
+    /^partition +lost\nevil\/0 +offset 0\n\n/,
+  )
 })
 
 test('the salvaged folder of a cluster never meets its former peers, and starts after an unsafe recovery', (t) =>

@@ -1,7 +1,7 @@
 import { crc32c, flippedBitOf } from '../../../base/codec/crc32c.ts'
 import { JOURNAL_TAG, tagOf } from '../keys.ts'
 import type { Doubt } from '../notes.ts'
-import { keysPutBy, maskChecksum, unmaskChecksum } from './level-encoding.ts'
+import { keysPutBy, liveFilesOf, maskChecksum, unmaskChecksum } from './level-encoding.ts'
 
 /*
  * LevelDB's write-ahead logs and manifests share one format (doc/log_format.md). A file consists of blocks, and a record is split into
@@ -33,15 +33,16 @@ export interface LogFile {
  * Parses a log file, and corrects `bytes` where it can. Unlike LevelDB, it reports damage and continues with the next fragment. It never
  * searches for a fragment's start, because a producer can put bytes that look like a fragment into a record.
  */
-export function readLogFile(bytes: Buffer): LogFile {
+function readLogFile(bytes: Buffer, isWhole: (record: Buffer) => boolean): LogFile {
   const records: Buffer[] = []
   const writtenEnd = bytes.findLastIndex((byte) => byte !== 0) + 1
   let [correctedCount, at] = [0, 0]
   let damagedAfter: number | undefined
   let parts: Buffer[] = []
+  const completes = (data: Buffer) => isWhole(Buffer.concat([...parts, data]))
   while (at < writtenEnd) {
     if (!isIntact(bytes, at)) {
-      if (correctLength(bytes, at) || correctBit(bytes, at)) correctedCount++
+      if (correctLength(bytes, at, completes) || correctBit(bytes, at)) correctedCount++
       else if (isTorn(bytes, at, writtenEnd)) break
       else {
         damagedAfter = records.length
@@ -66,9 +67,13 @@ export function readLogFile(bytes: Buffer): LogFile {
 
 /** Like `readLogFile`, for a file of write batches. A torn record that holds a whole batch is not torn: its header is damaged. */
 export function readWriteAheadLog(bytes: Buffer): LogFile {
-  const file = readLogFile(bytes)
+  const file = readLogFile(bytes, (record) => keysPutBy(record) !== undefined)
   if (file.torn === undefined || keysPutBy(file.torn) === undefined) return file
   return { ...file, torn: undefined, damagedAfter: file.records.length }
+}
+
+export function readManifest(bytes: Buffer): LogFile {
+  return readLogFile(bytes, (record) => liveFilesOf([record]) !== undefined)
 }
 
 export function isFlawless({ correctedCount, damagedAfter, torn }: LogFile): boolean {
@@ -140,12 +145,16 @@ function isIntact(bytes: Buffer, at: number): boolean {
   return fits(bytes, at) && maskChecksum(checksumOf(bytes, at)) === bytes.readUInt32LE(at)
 }
 
-/** No checksum covers the length, so a wrong one can look like a torn write. The right one is that at which the checksum matches. */
-function correctLength(bytes: Buffer, at: number): boolean {
+/**
+ * No checksum covers the length, so a wrong one can look like a torn write. At the right one, the checksum matches, and the fragment ends
+ * its block or its record. The checksum alone would not do: a producer can choose bytes whose checksum equals that of their beginning.
+ */
+function correctLength(bytes: Buffer, at: number, completes: (data: Buffer) => boolean): boolean {
   const endMax = Math.min(blockEnd(at), bytes.length)
   for (let end = at + FRAGMENT_HEADER_BYTES, sum = 0; end <= endMax; end++) {
     sum = crc32c(bytes, end - 1, end, sum)
     if (maskChecksum(sum) !== bytes.readUInt32LE(at)) continue
+    if (end < blockEnd(at) && !completes(bytes.subarray(at + FRAGMENT_HEADER_BYTES, end))) return false
     bytes.writeUInt16LE(end - at - FRAGMENT_HEADER_BYTES, at + LENGTH_AT)
     return true
   }

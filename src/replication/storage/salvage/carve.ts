@@ -2,13 +2,16 @@ import { ByteReader } from '../../../base/codec/bytes.ts'
 import { decodeRecord, type JournalRecord } from '../journal/journal-record.ts'
 import { JOURNAL_TAG, numberOf, recordKey } from '../keys.ts'
 import { readLevelVarint, readSlice, unlessMalformed } from '../leveldb/level-encoding.ts'
-import { FRAGMENT_HEADER_BYTES, LOG_BLOCK_BYTES, readLogFile } from '../leveldb/level-log-file.ts'
+import { FRAGMENT_HEADER_BYTES, LOG_BLOCK_BYTES, readWriteAheadLog } from '../leveldb/level-log-file.ts'
+import { isIntactTable } from '../leveldb/level-tables.ts'
 
 // Finds journal records in damaged LevelDB files by their keys and their own checksums. It needs no manifest, footer or framing.
 
 export interface CarvedRecord {
   readonly lsn: number
   readonly record: JournalRecord
+  /** It was found in damaged bytes, where it may be part of a value in which a producer has imitated a journal record. */
+  readonly mayBeForged?: boolean
 }
 
 const KEY_BYTES = recordKey(0).length
@@ -21,13 +24,17 @@ const WHOLE_KEY_START = Buffer.of(0, TABLE_KEY_BYTES)
 
 /** The journal records with intact headers in a write-ahead log. */
 export function* carveLog(file: Buffer): Generator<CarvedRecord> {
-  // Reading the file corrects the bits that its checksums can.
-  readLogFile(file)
+  const { records, damagedAfter, torn } = readWriteAheadLog(file)
+  for (const batch of records) yield* searchPuts(batch)
+  if (damagedAfter === undefined && torn === undefined) return
   // Inside a write batch, a fragment's header can only be at the start of a block.
   const blocks: Buffer[] = []
   for (let at = 0; at < file.length; at += LOG_BLOCK_BYTES)
     blocks.push(file.subarray(at + FRAGMENT_HEADER_BYTES, at + LOG_BLOCK_BYTES))
-  const bytes = Buffer.concat(blocks)
+  for (const found of searchPuts(Buffer.concat(blocks))) yield { ...found, mayBeForged: true }
+}
+
+function* searchPuts(bytes: Buffer): Generator<CarvedRecord> {
   for (let at = bytes.indexOf(PUT_START); at >= 0;) {
     const reader = new ByteReader(bytes, at + 1)
     const found = unlessMalformed(() => recordOf(readSlice(reader), readSlice(reader)))
@@ -38,6 +45,7 @@ export function* carveLog(file: Buffer): Generator<CarvedRecord> {
 
 /** The journal records with intact headers in a table, including deleted ones that it still holds. */
 export function* carveTable(bytes: Buffer): Generator<CarvedRecord> {
+  const mayBeForged = !isIntactTable(bytes)
   for (let at = bytes.indexOf(WHOLE_KEY_START); at >= 0;) {
     const reader = new ByteReader(bytes, at)
     const key = Buffer.alloc(TABLE_KEY_BYTES)
@@ -46,7 +54,7 @@ export function* carveTable(bytes: Buffer): Generator<CarvedRecord> {
       const found = recordOf(key.subarray(0, KEY_BYTES), value)
       // An empty value is a deletion. A damaged one may have a wrong length, so the search resumes before it.
       if (found !== undefined || value.length === 0) end = bytes.length - reader.remaining
-      if (found !== undefined) yield found
+      if (found !== undefined) yield { ...found, mayBeForged }
     }
     at = bytes.indexOf(WHOLE_KEY_START, end)
   }

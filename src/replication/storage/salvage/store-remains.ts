@@ -2,6 +2,10 @@ import { join } from 'node:path'
 import { createFolderDurably, removeDurably, writeFileDurably } from '../../../base/files.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import { namesIn, readBytes } from '../folder.ts'
+import { readRun, runEntry } from '../index/rows.ts'
+import type { JournalRecord } from '../journal/journal-record.ts'
+import type { KeyValue, WriteOperation } from '../key-value.ts'
+import { repairedKey, runKey } from '../keys.ts'
 import { openLevelIndex } from '../leveldb/level-index.ts'
 import { requireUnlocked } from '../leveldb/level-key-value.ts'
 import { DAMAGED_LOGS } from '../recovery/set-aside.ts'
@@ -59,16 +63,26 @@ async function collect(folder: string, databases: SalvageDatabases): Promise<Sto
     ...(await dataFiles(join(folder, 'journal'))),
   ]) {
     const carved = (path.endsWith('.ldb') ? carveTable : carveLog)((await readBytes(path))!)
-    const writes = [...carved].flatMap(({ lsn, record }) => {
+    const writes: WriteOperation[][] = []
+    for (const { lsn, record, mayBeForged } of carved) {
+      if (mayBeForged === true && heads.size > 0 && !(await isIndexed(databases.index, lsn, record))) continue
       if (record.kind === 'deletion') ended.add(record.group)
-      return record.kind === 'persist' || record.kind === 'rows'
-        ? remainsOf(record.group).addRecord(lsn, record)
-        : []
-    })
-    await databases.found.batch(writes, { sync: false })
+      else if (record.kind !== 'start') writes.push(remainsOf(record.group).addRecord(lsn, record))
+    }
+    await databases.found.batch(writes.flat(), { sync: false })
   }
   const living = [...incarnations].filter(([number]) => !ended.has(number)).sort(([a], [b]) => a - b)
   return { groups: new Map(living.map(([, remains]) => [remains.group, remains])), hasIndex: heads.size > 0 }
+}
+
+/** Whether the index has the record's entries at this LSN. A record without entries is not needed, because the index has its effect. */
+async function isIndexed(index: KeyValue, lsn: number, record: JournalRecord): Promise<boolean> {
+  if (record.kind !== 'persist' || record.entries.length === 0) return false
+  const { slot, chain } = record.entries[0]!
+  const key = (record.isRepair ? repairedKey : runKey)(record.group, slot)
+  const value = await index.get(key)
+  const run = value && readRun(key, slot, value)
+  return run?.lsn === lsn && runEntry(run, slot).chain === chain
 }
 
 async function dataFiles(folder: string): Promise<string[]> {

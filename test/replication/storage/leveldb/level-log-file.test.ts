@@ -3,8 +3,9 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { Level } from 'level'
+import { crc32c } from '../../../../src/base/codec/crc32c.ts'
 import { numberOf, recordKey } from '../../../../src/replication/storage/keys.ts'
-import { keysPutBy } from '../../../../src/replication/storage/leveldb/level-encoding.ts'
+import { keysPutBy, maskChecksum } from '../../../../src/replication/storage/leveldb/level-encoding.ts'
 import {
   doubtOfLogs,
   encodeLogFile,
@@ -94,6 +95,14 @@ test('a record that contains a log file is not read as one', async (t) => {
   const torn = readWriteAheadLog(bytes.subarray(0, -1))
   assert.deepEqual([torn.records, doubtOfLogs([torn])], [[], 'torn'])
   assert.deepEqual(readWriteAheadLog(bytes.fill(0, 0, 10)).records, [])
+})
+
+test('a torn record does not end where a producer has made its checksum match', async (t) => {
+  const inner = (await written(t, valuesOf(20))).bytes
+  const { bytes } = await written(t, [Buffer.concat([inner, ...valuesOf(100)])])
+  bytes.writeUInt32LE(maskChecksum(crc32c(bytes, 6, bytes.indexOf(inner))))
+  const torn = readWriteAheadLog(bytes.subarray(0, -1))
+  assert.deepEqual([torn.records, doubtOfLogs([torn])], [[], 'torn'])
 })
 
 test("the simulators' model of a damaged log loses what the real LevelDB loses @scaled", async (t) => {

@@ -149,7 +149,7 @@ test(`more than ${DIGEST_POSITIONS_MAX} positions of a digest are neither writte
 })
 
 test('a digest of an unknown kind is rejected', () => {
-  assert.throws(() => decode(FRAME.DIGEST, Buffer.of(3, 0)), MalformedBytesError)
+  assert.throws(() => decode(FRAME.DIGEST, Buffer.of(5, 0)), MalformedBytesError)
 })
 
 test('a body that fails its checksum is found in every message that has entries', () => {
