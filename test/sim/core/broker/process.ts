@@ -246,7 +246,7 @@ export class BrokerProcess {
     return new ConsistencyChecks({
       self,
       clock: this.clock,
-      store: this.#host.store,
+      store: this.store,
       exchangeMs: swarm.digestEveryMs,
       outvoted: (_group, sentence) => this.#host.fatal(new Error(sentence)),
       replicas: () => this.replicas.values(),
