@@ -17,7 +17,7 @@ import {
 } from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
 import { Gateways } from './gateways.ts'
-import { checkSalvaged, findWorkingCluster, folderStamp, openBrokerStore } from './open-store.ts'
+import { findWorkingCluster, folderStamp, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/service/read/scheduler.ts'
@@ -160,9 +160,9 @@ class Broker implements RunningBroker {
     const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
     const warn = (sentence: string) => logger.warn({}, sentence)
     const { askHello } = bootstrapCalls(config, secrets)
-    await checkSalvaged(config.dataFolder, seeds, isRecovering ? askHello : undefined)
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
+      ...(isRecovering && { recovery: { seeds, askHello } }),
       expectedClusterId: config.clusterId,
       canBeRebuilt: (clusterId) => findWorkingCluster({ askHello, seeds, clusterId, warn }),
       warn,

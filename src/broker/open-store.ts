@@ -18,6 +18,8 @@ export interface OpenStoreOptions extends LevelStoreOptions {
   readonly hasPeers: boolean
   /** The cluster that the store must belong to, from the setting `clusterId`. */
   readonly expectedClusterId?: string | undefined
+  /** Set if the broker starts only for an unsafe recovery. */
+  readonly recovery?: Pick<WorkingClusterOptions, 'seeds' | 'askHello'>
   /** Whether the cluster works without this store. `clusterId` is undefined if the store's identity is unreadable. */
   canBeRebuilt(clusterId: string | undefined): Promise<boolean>
   warn(sentence: string): void
@@ -31,6 +33,7 @@ export interface OpenStoreOptions extends LevelStoreOptions {
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<JournaledStore> {
   await makeFolder(folder)
+  await checkSalvaged(folder, options)
   const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
   // Checked before the store is opened, so that a wrong folder is neither formatted nor set aside.
   if (present !== undefined || !existsSync(join(folder, 'journal')))
@@ -55,21 +58,18 @@ export function requireWitness(store: LogStore, peers: () => readonly PeerAddres
 }
 
 /**
- * Keeps a salvaged store away from its former peers, because its logs differ from theirs. It may run only for an unsafe recovery, which
- * passes `askHello`, and only while none of them responds. Throws DataFolderError.
+ * Keeps a salvaged store away from its former peers, because its logs differ from theirs. It may run only for an unsafe recovery,
+ * and only while none of them responds. Throws DataFolderError.
  */
-export async function checkSalvaged(
-  folder: string,
-  seeds: readonly PeerAddress[],
-  askHello: WorkingClusterOptions['askHello'] | undefined,
-): Promise<void> {
+async function checkSalvaged(folder: string, { recovery }: OpenStoreOptions): Promise<void> {
   const peers = (await new NotesOnDisk(folder).read('salvaged')) as PeerAddress[] | undefined
   if (peers === undefined) return
   const subject = `The data folder ${folder} was salvaged, and cannot rejoin the other brokers of its cluster.`
-  if (askHello === undefined)
+  if (recovery === undefined)
     throw new DataFolderError(
       `${subject} Stop them all, and run \`synod unsafe-recover\` with this broker's settings.`,
     )
+  const { seeds, askHello } = recovery
   const answers = await Promise.all([...peers, ...seeds].map((peer) => askHello(peer).catch(() => undefined)))
   const running = answers.find((hello) => hello !== undefined)
   if (running !== undefined)

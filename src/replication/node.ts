@@ -191,6 +191,7 @@ function buildChecks(
     replicas: () => registry.replicas(),
     replica: (group) => registry.replica(group),
     isAlive: (broker) => heartbeats.isAlive(broker),
+    mayBeGivenUp: (broker) => heartbeats.mayBeGivenUp(broker),
     send: (to, digest) => transport.sendDigest(to, digest),
     error: (sentence) => logger.error({}, sentence),
     diverged: (group, error, isOutvoted) => {

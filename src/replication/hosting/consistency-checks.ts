@@ -37,6 +37,8 @@ export interface ConsistencyCheckOptions extends Pick<DisputeOptions, 'diverged'
   replicas(): Iterable<ComparedReplica>
   replica(group: GroupId): ComparedReplica | undefined
   isAlive(broker: BrokerId): boolean
+  /** Whether an unsafe recovery may have gone on without the broker's store, whose log then rightly differs. */
+  mayBeGivenUp?(broker: BrokerId): boolean
   send(to: BrokerId, digest: Digest): void
   /** Reports that a peer's replica differs from this broker's. Called once per peer and group. */
   error(sentence: string): void
@@ -256,7 +258,8 @@ export class ConsistencyChecks {
     const { group, slot } = own
     if (own.chain !== theirs.chain || own.nextOffset !== theirs.nextOffset) {
       pair.sent = undefined
-      this.#disputes.report({ group, slot, broker: pair.broker, own, theirs })
+      if (this.#options.mayBeGivenUp?.(pair.broker) !== true)
+        this.#disputes.report({ group, slot, broker: pair.broker, own, theirs })
       return false
     }
     pair.agreed = Math.max(pair.agreed, slot)

@@ -81,16 +81,16 @@ export class Disputes {
     const needed = majority(counted.voters)
     const isOutvoted = dispute.opponents.size >= needed
     const hasAsked = dispute.rechecksLeft < RECHECKS_MAX
-    if (hasAsked && (isOutvoted || (dispute.rechecksLeft === 0 && counted.matching < needed)))
-      return diverged(
-        group,
-        new InvariantError(`${describe(dispute)} No majority confirms the local data.`),
-        isOutvoted,
-      )
     if (hasAsked && counted.matching >= needed)
       return confirmed(
         dispute,
         `${describe(dispute)} A majority confirms the local data: that replica must stop.`,
+      )
+    if (hasAsked && (isOutvoted || dispute.rechecksLeft === 0))
+      return diverged(
+        group,
+        new InvariantError(`${describe(dispute)} No majority confirms the local data.`),
+        isOutvoted,
       )
     dispute.rechecksLeft--
     dispute.timer = clock.later(() => this.#judge(group), RECHECK_MS)

@@ -98,6 +98,7 @@ test('a partition takes records again if the recovered metadata has lost the clo
   await cluster.finish(recover(cluster, 1, [2, 3]))
   await cluster.allReady()
   assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'after'])
+  assert.equal(cluster.broker(1).node.consistencyChecks.differenceCount, 0, 'The lost logs are not compared.')
 })
 
 test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them @long', async (t) => {

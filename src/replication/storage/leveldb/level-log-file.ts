@@ -72,7 +72,7 @@ export function readWriteAheadLog(bytes: Buffer): LogFile {
   return { ...file, torn: undefined, damagedAfter: file.records.length }
 }
 
-export function readManifest(bytes: Buffer): LogFile {
+export function readManifestFile(bytes: Buffer): LogFile {
   return readLogFile(bytes, (record) => liveFilesOf([record]) !== undefined)
 }
 

@@ -3,7 +3,13 @@ import { writeFileDurably } from '../../../base/files.ts'
 import { namesIn, readBytes, readText } from '../folder.ts'
 import { liveFilesOf } from './level-encoding.ts'
 import { requireUnlocked } from './level-key-value.ts'
-import { encodeLogFile, isFlawless, readManifest, readWriteAheadLog, type LogFile } from './level-log-file.ts'
+import {
+  encodeLogFile,
+  isFlawless,
+  readManifestFile,
+  readWriteAheadLog,
+  type LogFile,
+} from './level-log-file.ts'
 import { findTruncatedTables } from './level-tables.ts'
 
 export interface StoredLogFile extends LogFile {
@@ -57,7 +63,7 @@ async function inspect(folder: string, findBadTables: typeof findTruncatedTables
   const names = new Set(await namesIn(folder))
   const current = /^(MANIFEST-\d+)\n$/.exec((await readText(join(folder, 'CURRENT'))) ?? '')?.[1]
   if (current === undefined || !names.has(current)) return { damage: 'CURRENT names no manifest' }
-  const manifest = await load(join(folder, current), readManifest)
+  const manifest = await load(join(folder, current), readManifestFile)
   const hasHole = (manifest.damagedAfter ?? Infinity) < manifest.records.length
   const live = hasHole ? undefined : liveFilesOf(manifest.records)
   if (live === undefined) return { damage: `${current} is damaged` }
