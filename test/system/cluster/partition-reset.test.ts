@@ -33,7 +33,7 @@ async function poisoned(t: TestContext, machine: { apply(entry: Entry): unknown 
   const stopped = (topic: string) =>
     within(10_000, async () => {
       const { text } = await call('GET /v1/cluster/health')
-      return new RegExp(`has failed: ${topic}/(\\d+)`).exec(text)?.[1] ?? assert.fail(text)
+      return new RegExp(`has failed or diverged: ${topic}/(\\d+)`).exec(text)?.[1] ?? assert.fail(text)
     })
   await call('PUT /v1/topics/orders', {})
   return { url, call, synod, stopped, headers, repair: () => bug.mock.restore() }
