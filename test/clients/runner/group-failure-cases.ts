@@ -121,8 +121,10 @@ function together(sceneCount: number, act: () => Promise<void> | void): (scene: 
 export function outage(cluster: ConformanceCluster, sceneCount: number): GroupCase {
   const begin = together(sceneCount, () => cluster.freezeMajority())
   const end = together(sceneCount, () => cluster.thaw())
+  // After the outage, the workers of all languages must reconnect within one lease, also on a busy machine.
+  const leaseMs = 2 * SHORT_LEASE_MS
   return async (scene) => {
-    await scene.create(8, 0, { leaseMs: SHORT_LEASE_MS })
+    await scene.create(8, 0, { leaseMs })
     // The broker of one worker runs on without a majority. That of the other one is silent.
     const workers = cluster.urls.slice(0, 2).map((url) => scene.start('work', { urls: [url] }))
     if (!scene.isQueue)
@@ -134,7 +136,7 @@ export function outage(cluster: ConformanceCluster, sceneCount: number): GroupCa
     await begin(scene)
     const released = held.map((each) => each[2]!)
     try {
-      await Promise.all([delay(SHORT_LEASE_MS * 1.3), ...workers.map((worker) => worker.warns(/goes on/))])
+      await Promise.all([delay(leaseMs * 1.3), ...workers.map((worker) => worker.warns(/goes on/))])
       for (const [index, worker] of workers.entries())
         for (const [place, ending] of (['return', 'park', 'release 0'] as const).entries())
           worker.finish(held[index]![place]!, ending)

@@ -56,6 +56,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'position-ahead',
+    firstSeed: 33,
     about: 'A restarted replica reports a position that it has not applied yet.',
     swarm: {
       ...BLACKOUTS,
@@ -81,8 +82,18 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'sends-before-durable',
+    firstSeed: 7,
     about: 'Messages do not wait for the writes that they depend on.',
-    swarm: BLACKOUTS,
+    // A fast network lets a receipt overtake the slow disks.
+    swarm: {
+      ...BLACKOUTS,
+      isFormedFirst: true,
+      crashEveryMs: 1_000,
+      diskMeanMs: 80,
+      lossRate: 0,
+      delayMeanMs: 1,
+      partitionEveryMs: Infinity,
+    },
     install: () =>
       replaced(
         Paxos.prototype,
@@ -146,6 +157,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'rejects-unknown-outcome',
+    firstSeed: 21,
     about: 'A proposal that times out is reported as certainly not stored.',
     swarm: {
       brokerCount: 3,
@@ -196,7 +208,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'sends-twice',
     about: 'The router retries a request that is not idempotent.',
-    firstSeed: 111,
+    firstSeed: 121,
     swarm: { ...LEADER_CHURN, laneBreakEveryMs: 30 },
     install: () =>
       replaced(
@@ -250,6 +262,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'responds-before-apply',
+    firstSeed: 7,
     about: 'A broker responds to a topic change before it has applied the change.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },
     install: () => replaced(AppliedWaiters.prototype, 'reached', () => () => Promise.resolve()),

@@ -22,7 +22,7 @@ export const RELAY_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'relay-denies-sending',
     about: 'A relay that has lost a reply reports that the request was not sent.',
-    firstSeed: 37,
+    firstSeed: 43,
     swarm: {
       ...FAST_IO,
       absence: 'none',

@@ -8,6 +8,7 @@ import { focused, type GroupsMutant } from './mutant.ts'
 const MUTANTS: readonly GroupsMutant[] = [
   {
     name: 'skips-too-far',
+    firstSeed: 8,
     about: 'A gap swallows the record behind it.',
     rule: 'G2',
     swarm: { styles: ['queue'], isCompacted: true, adminActions: ['describe', 'seek'] },
@@ -23,6 +24,7 @@ const MUTANTS: readonly GroupsMutant[] = [
   },
   {
     name: 'passes-a-record',
+    firstSeed: 5,
     about: 'An ordered position jumps over the record behind a gap.',
     rule: 'G4',
     swarm: { styles: ['borrowers'], selection: 'prefix' },

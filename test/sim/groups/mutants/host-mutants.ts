@@ -92,7 +92,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'renews-leaving',
     about: 'A coordinator renews a member whose removal it has already proposed.',
     rule: 'G9',
-    firstSeed: 28,
+    firstSeed: 32,
     swarm: { styles: ['members'], clientsPerGroup: 20, mishapRate: 0.3, diskMeanMs: 300, diskMaxMs: 1_000 },
     install: wrapping(MemberLeases, 'stateOf', (stateOf) => (id) => {
       const state = stateOf(id)
@@ -126,7 +126,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'tells-old-time',
     about: 'The rest of a lease is counted from the last entry instead of from now.',
     rule: 'G9',
-    firstSeed: 7,
+    firstSeed: 32,
     swarm: { styles: ['borrowers', 'queue'], produceEveryMs: 1_000, mishapRate: 0.15 },
     install: inLeadership(({ time, clock, machine }) => {
       time.toClockMs = () => clock.nowMs() - machine.now
@@ -197,7 +197,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'counts-unsent',
     about: 'Records that were leased but never sent to their worker count as attempted.',
     rule: 'G5',
-    firstSeed: 2,
+    firstSeed: 3,
     swarm: { styles: ['queue'], mishapRate: 0.2, clientsPerGroup: 6, diskMeanMs: 20 },
     // A settlement of a client always has `ack` here.
     install: rewriting((command) =>

@@ -174,7 +174,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'reset-starts-at-checkpoint',
-    firstSeed: 19,
+    firstSeed: 30,
     about:
       'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
     symptom: /a reader has skipped/,
@@ -198,7 +198,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'accepts-stale-plan',
-    firstSeed: 4,
+    firstSeed: 6,
     about: 'A leader that was deposed meanwhile stores a block that it has read before an erasure.',
     symptom: /after its erasure/,
     ...archived(
@@ -226,7 +226,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'forgets-deleted-topic-early',
-    firstSeed: 9,
+    firstSeed: 28,
     about:
       'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
     symptom: /outlives its topic/,

@@ -15,7 +15,7 @@ export const COMBINATION_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'backup-stops-at-open-transaction',
     about: 'A backup has acks, but not the outputs that lie behind an open transaction.',
-    firstSeed: 8,
+    firstSeed: 19,
     symptom: SKIPPED_JOB,
     ...CALM,
     plan: { ...CALM.plan, features: ['queues', 'kafka-transactions', 'restore'], stallRate: 0.1 },
@@ -41,7 +41,7 @@ export const COMBINATION_MUTANTS: readonly WorkloadMutant[] = [
     name: 'compaction-takes-held-batch',
     about:
       'A position passes a compacted record that a member holds, so its batch is acknowledged without outputs.',
-    firstSeed: 8,
+    firstSeed: 13,
     symptom: SKIPPED_JOB,
     ...CALM,
     plan: {

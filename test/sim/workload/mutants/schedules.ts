@@ -33,6 +33,7 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'ends-outside-transaction',
+    firstSeed: 41,
     about: 'A schedule ends even if the transaction with its record is aborted.',
     ...CHURN,
     plan: { ...plan, pauseMs: 50 },

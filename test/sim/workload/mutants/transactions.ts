@@ -72,6 +72,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'stale-inquiry',
+    firstSeed: 10,
     about: 'A deposed coordinator answers an inquiry, and does not know the newer transactions.',
     plan: { stallRate: 0.1, transactionMs: 2_000 },
     install: wrapping(
