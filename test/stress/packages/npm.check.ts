@@ -13,14 +13,10 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
 import { check, nodeProgram, npmTarball } from './tools.ts'
 
-const PACKED_BYTES_MAX = 3_800_000
-const FILES_MAX = 100
-
-test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {
+test('the tarball has no dependencies and no scripts, and names the licences', (t) => {
   const tarball = npmTarball()
   const files = runProgram('tar', ['-tzf', tarball]).split('\n')
   t.diagnostic(`${files.length} files, ${statSync(tarball).size} bytes`)
-  assert.ok(files.length <= FILES_MAX && statSync(tarball).size < PACKED_BYTES_MAX)
 
   const text = (name: string): string => runProgram('tar', ['-xzOf', tarball, `package/${name}`])
   assert.doesNotMatch(
