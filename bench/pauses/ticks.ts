@@ -9,6 +9,7 @@ const settings = Object.fromEntries(
 const kafka = new kafkajs.Kafka({ brokers: brokers.split(','), ...settings })
 
 const consumer = kafka.consumer({ groupId, ...settings })
+await consumer.connect()
 await consumer.subscribe({ topic: 'in' })
 await consumer.run({ eachMessage: async ({ message }) => console.log(`record ${message.offset}`) })
 
