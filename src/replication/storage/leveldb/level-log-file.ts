@@ -23,7 +23,7 @@ export interface LogFile {
   readonly records: readonly Buffer[]
   /** How many fragments had a wrong length or one flipped bit, and were corrected with their checksums. */
   readonly correctedCount: number
-  /** How many of `records` precede the last damage that could not be corrected. Undefined if there is no such damage. */
+  /** The number of intact records before the last corrupt fragment. Undefined if the reader skipped no fragment. */
   readonly damagedAfter: number | undefined
   /** The start of a last record that breaks off as it would in a crash: the file ends, or has only zeros from a sector's start on. */
   readonly torn: Buffer | undefined
