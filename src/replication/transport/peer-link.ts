@@ -14,6 +14,7 @@ import {
   type EncodedFrame,
   type ReceivedFrame,
 } from './codec/frames.ts'
+import { GOODBYE_ID } from './codec/request-codec.ts'
 import type { LaneContext } from './lanes/lane-context.ts'
 import type { FrameRank } from './lanes/lane-queue.ts'
 import type { SessionEnd } from './lanes/lane-session.ts'
@@ -196,6 +197,7 @@ export class PeerLink {
     } else if (frame.type === FRAME.FAILURE.type) {
       const { id, error } = decodePayload(FRAME.FAILURE, frame)
       this.#requests.failed(id, error)
+      if (id === GOODBYE_ID) this.#lanes.fwd.reset(error.message)
     } else {
       throw new MalformedBytesError(`A frame of type ${frame.type} is not a response.`)
     }

@@ -70,6 +70,25 @@ test('a broker that stops gracefully sends its last responses, and a request on 
   assert.equal(responders.length, 2)
 })
 
+test('no outcome is unknown when a broker stops gracefully under a stream of requests', async (t) => {
+  for (let turnsBefore = 0; turnsBefore < 4; turnsBefore++) {
+    const [one, two] = await pair(t)
+    await firstAnswer(one)
+    const outcomes: Promise<unknown>[] = []
+    let isRefused = false
+    let stopping: Promise<void> | undefined
+    while (!isRefused) {
+      const request = one.transport.request(TWO, ECHO, { timeoutMs: 60_000 })
+      outcomes.push(request.catch((error: unknown) => ((isRefused = true), error)))
+      if (outcomes.length > turnsBefore) stopping ??= two.transport.stop({ isGraceful: true })
+      await new Promise(setImmediate)
+    }
+    await stopping
+    const lost = (await Promise.all(outcomes)).filter((outcome) => outcome instanceof PeerLost)
+    assert.deepEqual(lost, [])
+  }
+})
+
 test('many requests at once, large and small, each get their own response', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)

@@ -78,10 +78,15 @@ export class IncomingLane {
     connection.read({ onData: (chunk) => this.#onData(chunk), onEnd: () => this.close() })
   }
 
-  /** For a graceful shutdown: stops reading, and queues a last response that says which of the peer's requests have arrived. */
-  sayGoodbye(): void {
+  /** Discards whatever arrives from now on. */
+  stopReading(): void {
     this.#reader.close()
-    if (this.#isProven) this.#requests?.sayGoodbye()
+  }
+
+  /** Sends a last response that says which of the peer's requests have arrived. A lane that carries no requests just closes. */
+  sayGoodbye(): void {
+    if (this.#requests === undefined) this.close()
+    else this.#requests.sayGoodbye()
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import type { BrokerId } from '../../../base/ids.ts'
-import { yieldTurn } from '../../../base/time/clock.ts'
+import { waitAtMost, yieldTurn } from '../../../base/time/clock.ts'
 import { brokerHeader, HEADER, headerText, RequestProblem } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
 import type { HttpHeaders, IncomingConnection } from '../sockets.ts'
@@ -35,6 +35,8 @@ const BOOT_ID_LENGTH_MAX = 128
  * restart is not affected, because the old process's lanes close when it exits.
  */
 const PRESENT_MS = 5_000
+/** How long a stopping broker waits for a peer to read its last responses. */
+const GOODBYE_MS_MAX = 1_000
 
 /**
  * The lanes that peers have opened to this broker, at most one of each kind per peer. A new lane replaces the old one,
@@ -48,6 +50,8 @@ export class IncomingLanes {
   readonly #all = new Set<IncomingLane>()
   /** Brokers that are no longer peers. Their lanes are rejected. */
   readonly #removed = new Set<BrokerId>()
+  /** Set once this broker is stopping. */
+  #onAllClosed: (() => void) | undefined
 
   constructor(options: IncomingLanesOptions) {
     this.#options = options
@@ -56,6 +60,7 @@ export class IncomingLanes {
   /** Turns the connection into a lane of the agreed `version`, or throws a RequestProblem. */
   accept(connection: IncomingConnection, laneName: string | null, version: number): void {
     const { context, handlers } = this.#options
+    if (this.#onAllClosed !== undefined) return connection.destroy()
     const opening = this.#openingOf(connection.headers, laneName)
     const acceptance: Acceptance = { version, bootId: context.bootId, nonce: freshNonce() }
     connection.respond(200, {
@@ -94,10 +99,18 @@ export class IncomingLanes {
     this.#removed.delete(broker)
   }
 
-  /** Stops reading, and resolves when the queued responses have been written. Call `close` next. */
+  /**
+   * Stops reading, sends the last responses, and waits for the peers to close their lanes. If this side closed first, a peer's next request
+   * would get a TCP reset, which can make the peer discard those responses. Call `close` next.
+   */
   async sayGoodbye(): Promise<void> {
+    const { clock } = this.#options.context
+    const allClosed = new Promise<void>((resolve) => (this.#onAllClosed = resolve))
+    for (const lane of this.#all) lane.stopReading()
+    // The requests that the shutdown has rejected respond within this turn.
+    await yieldTurn(clock)
     for (const lane of this.#all) lane.sayGoodbye()
-    await yieldTurn(this.#options.context.clock)
+    if (this.#all.size > 0) await waitAtMost(clock, GOODBYE_MS_MAX, allClosed)
   }
 
   close(): void {
@@ -115,6 +128,7 @@ export class IncomingLanes {
   #onEnd(lane: IncomingLane): void {
     const key = `${lane.from} ${lane.lane}`
     this.#all.delete(lane)
+    if (this.#all.size === 0) this.#onAllClosed?.()
     if (this.#proven.get(key) !== lane) return
     this.#proven.delete(key)
     this.#options.context.counters.lanesLost++
