@@ -91,7 +91,7 @@ function defineCalls(shards: Shards<ShardLeader>) {
         requestId === '' ? 'not-idempotent' : 'idempotent',
       (leader) => leader.put.bind(leader),
     ),
-    cancel: define('cancel', 'idempotent', (leader) => leader.cancel.bind(leader)),
+    cancel: define('cancel', 'not-idempotent', (leader) => leader.cancel.bind(leader)),
     move: define('move', 'not-idempotent', (leader) => leader.move.bind(leader)),
     get: define('get', 'read-only', (leader) => leader.get.bind(leader)),
     list: define('list', 'read-only', (leader) => leader.list.bind(leader)),
