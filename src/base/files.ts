@@ -108,7 +108,12 @@ async function syncParents(path: string): Promise<void> {
   }
 }
 
+/** Whether the error says that a file or folder does not exist. */
+export function isGone(error: unknown): boolean {
+  return codeOf(error) === 'ENOENT'
+}
+
 /** Rethrows any error other than that of a missing file. */
 export function unlessMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'ENOENT') throw error
+  if (!isGone(error)) throw error
 }

@@ -232,7 +232,10 @@ export class Composition {
     this.#control = control
     control.open()
     heartbeats.start()
-    node.voteSurvey.start(() => this.#isReady)
+    node.voteSurvey.start({
+      knowsAllGroups: () => this.#isReady,
+      acceptLoss: (groups) => provided.recovery.acceptLoss(groups),
+    })
     consistencyChecks.start()
     monitors.seeds.start()
     this.membership.spread()

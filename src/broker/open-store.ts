@@ -12,6 +12,7 @@ import { setStoreAside } from '../replication/storage/recovery/set-aside.ts'
 import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Hello, PeerAddress } from '../replication/transport/transport.ts'
+import { respondingBrokers } from './recovery/peer-probe.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {
   /** Whether there are other brokers to rebuild from. If not, a damaged store is never replaced. */
@@ -33,8 +34,8 @@ export interface OpenStoreOptions extends LevelStoreOptions {
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<JournaledStore> {
   await makeFolder(folder)
-  await checkSalvaged(folder, options)
   const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
+  await checkSalvaged(folder, present?.clusterId ?? '', options)
   // Checked before the store is opened, so that a wrong folder is neither formatted nor set aside.
   if (present !== undefined || !existsSync(join(folder, 'journal')))
     checkCluster(folder, present?.clusterId ?? '', options)
@@ -59,21 +60,26 @@ export function requireWitness(store: LogStore, peers: () => readonly PeerAddres
 
 /**
  * Keeps a salvaged store away from its former peers, because its logs differ from theirs. It may run only for an unsafe recovery,
- * and only while none of them responds. Throws DataFolderError.
+ * and only while none of them responds. Throws DataFolderError, or 'would-lose-quorum' if a peer may only be paused.
  */
-async function checkSalvaged(folder: string, { recovery }: OpenStoreOptions): Promise<void> {
-  const peers = (await new NotesOnDisk(folder).read('salvaged')) as PeerAddress[] | undefined
-  if (peers === undefined) return
+async function checkSalvaged(
+  folder: string,
+  clusterId: string,
+  { recovery }: OpenStoreOptions,
+): Promise<void> {
+  const notes = new NotesOnDisk(folder)
+  if (!(await notes.has('salvaged'))) return
   const subject = `The data folder ${folder} was salvaged, and cannot rejoin the other brokers of its cluster.`
   if (recovery === undefined)
     throw new DataFolderError(
       `${subject} Stop them all, and run \`synod unsafe-recover\` with this broker's settings.`,
     )
   const { seeds, askHello } = recovery
-  const answers = await Promise.all([...peers, ...seeds].map((peer) => askHello(peer).catch(() => undefined)))
-  const running = answers.find((hello) => hello !== undefined)
+  const peers = ((await notes.read('salvaged')) ?? []) as PeerAddress[]
+  const responding = await respondingBrokers([...peers, ...seeds], clusterId, askHello, () => sleep(RETRY_MS))
+  const [running] = responding.keys()
   if (running !== undefined)
-    throw new DataFolderError(`${subject} Broker ${running.brokerId} is running: stop it first.`)
+    throw new DataFolderError(`${subject} Broker ${running} is running: stop it first.`)
 }
 
 /** Adds the last resort to the message of a damaged store that no peer can replace. */
@@ -139,11 +145,11 @@ async function replace(folder: string, storeId: string): Promise<string> {
 }
 
 async function fencedReason(folder: string, present: string | undefined): Promise<string | undefined> {
-  const { storeId, reason } = ((await new NotesOnDisk(folder).read('fenced')) ?? {}) as Record<
-    string,
-    unknown
-  >
-  return storeId !== undefined && storeId === (present ?? storeId) ? String(reason) : undefined
+  const notes = new NotesOnDisk(folder)
+  if (!(await notes.has('fenced'))) return undefined
+  const note = (await notes.read('fenced')) as { storeId: string; reason: string } | undefined
+  if (note === undefined) return 'The store was fenced, and the file that says why is damaged.'
+  return note.storeId === (present ?? note.storeId) ? note.reason : undefined
 }
 
 /** How long to wait for a working cluster before giving up on a damaged store. Brokers started together elect a controller by then. */

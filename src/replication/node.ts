@@ -200,7 +200,6 @@ function buildChecks(
       if (isOutvoted) voteEligibility.abandon(error.message).catch(fatal)
       else fatal(error)
     },
-    outvoted: (group, sentence) => hosting().stopReplica(group, new Error(sentence)),
   })
   compareAtFirstContact(consistencyChecks, heartbeats, config.brokerId)
   return consistencyChecks

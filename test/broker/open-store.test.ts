@@ -48,6 +48,16 @@ test('a fenced store is set aside unchanged and replaced by an empty one @long',
   assert.equal(again.identity.storeId, next.identity.storeId, 'The new one is kept.')
 })
 
+test('a store stays fenced or salvaged if the file that says so is damaged', async (t) => {
+  const { folder, open } = opener(t)
+  const old = await open()
+  await old.close()
+  await writeFile(join(folder, 'salvaged.json'), 'garbage')
+  await assert.rejects(open(), /was salvaged, and cannot rejoin/)
+  await rename(join(folder, 'salvaged.json'), join(folder, 'outsider.json'))
+  assert.notEqual((await open()).identity.storeId, old.identity.storeId)
+})
+
 test('setting aside goes on where a crash stopped it', async (t) => {
   const { folder, open } = opener(t)
   const old = await open()

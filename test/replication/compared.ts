@@ -34,7 +34,6 @@ class ComparedBroker {
         world.deliver(this.id, to, digest)
       },
       error: (sentence) => void this.errors.push(sentence),
-      outvoted: (group) => void this.groups.delete(group),
       store: { readChain: async () => undefined },
       diverged: (_group, error) => {
         this.failures.push(error)

@@ -94,7 +94,7 @@ export class Membership {
     const found = recovered.find(({ group }) => group === CONTROLLER_GROUP)
     this.#first = found?.state
     this.#isStoreRead = true
-    this.#mayFound = config.clusterId === undefined && (await store.notes.read('replaces')) === undefined
+    this.#mayFound = config.clusterId === undefined && !(await store.notes.has('replaces'))
     if (store.identity.clusterId === '') await this.#bootstrap.join()
     if (store.identity.clusterId === '') return undefined
     return found === undefined ? emptyGroup(CONTROLLER_GROUP, this.#firstState()) : loadGroup(store, found)

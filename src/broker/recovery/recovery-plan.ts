@@ -29,6 +29,8 @@ export interface Copy extends ReplicaId, LogExtent {
   /** The log's chain values from the commit index to its end. Undefined if an entry above the commit index is damaged. */
   readonly tailChains: readonly number[] | undefined
   readonly damagedCount: number
+  /** The replica does not vote until all other voters have answered, because the last write of its store is damaged. */
+  readonly awaitsAllVoters: boolean
   readonly nextOffset: number | undefined
 }
 
@@ -71,7 +73,11 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
     )
     noteLost(voters)
     const wasInterrupted = recorded !== undefined && configuration >= recorded.configuration + NUMBERS_SKIPPED
-    const hasMajority = voters.filter(isAlive).length >= majority(voters.length)
+    const abstaining = voters.every(isAlive) ? [] : copies.filter((copy) => copy.awaitsAllVoters)
+    const voting = voters.filter(
+      (voter) => isAlive(voter) && !abstaining.some((copy) => sameReplica(copy, voter)),
+    )
+    const hasMajority = voting.length >= majority(voters.length)
     if (hasMajority && !wasInterrupted) return undefined
     const brokers = (hasMajority ? recorded!.voters : voters).map(({ broker }) => broker)
     const usable = hasMajority ? copies.filter((copy) => copy.configuration === configuration) : copies

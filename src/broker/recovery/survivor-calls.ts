@@ -85,7 +85,8 @@ export class SurvivorCalls {
       if (paxos === undefined) return []
       const { configuration, acceptedBallot: accepted, commit, lastSlot, tailChains, damagedCount } = paxos
       const nextOffset = registry.partition(group)?.logEnd
-      const log = { accepted, commit, lastSlot, tailChains, damagedCount, nextOffset }
+      const awaitsAllVoters = voteEligibility.doubt === 'damaged' && !paxos.isDoubtSettled
+      const log = { accepted, commit, lastSlot, tailChains, damagedCount, nextOffset, awaitsAllVoters }
       return [{ ...self, group, configuration: configuration.number, voters: configuration.voters, ...log }]
     })
     const peers = [...(heartbeats.view?.peers ?? [])]

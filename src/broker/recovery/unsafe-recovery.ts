@@ -87,6 +87,21 @@ class UnsafeRecovery {
     }
   }
 
+  /** Opens new terms for partitions whose only replica, on this broker, may have lost its last records. Error: 'no-quorum'. */
+  async acceptLoss(groups: readonly GroupId[]): Promise<void> {
+    const { metadata, self, peers, logger } = this.#parts.node
+    const ends = await this.#chooseTails(groups.map((group) => ({ ...self, group })))
+    const cuts = cutTopics(metadata, ends, false)
+    const serving = metadata
+      .brokers()
+      .flatMap(({ id }) => (peers.isVotingAsRegistered(id) ? { broker: id } : []))
+    await this.#openTerms(cuts, serving)
+    logger.warn(
+      { topics: cuts.map(({ topic }) => topic.name) },
+      'The damaged last write may have held records of partitions with one replica, so their topics have begun a new term. Readers of lost records get `history-lost`.',
+    )
+  }
+
   async #rollCall(): Promise<readonly ReplicaId[]> {
     const { node, config, askHello } = this.#parts
     const { metadata, store, clock, self, registry, heartbeats, voteEligibility } = node
@@ -186,7 +201,7 @@ class UnsafeRecovery {
 
   /** Recovers the partitions that have no majority. Returns the id of the operation that records this in the metadata. */
   async #recoverPartitions(plan: RecoveryPlan, survivors: readonly ReplicaId[], by: string): Promise<string> {
-    const { node, controller, rewindGroups } = this.#parts
+    const { node, controller } = this.#parts
     const { metadata, self, time } = node
     for (const { id, subject } of metadata.runningOperations())
       if (subject.kind === 'unsafe-recover')
@@ -209,12 +224,12 @@ class UnsafeRecovery {
     const isShard = ({ group }: Rescue) => metadata.partition(group)?.topic.name === SHARD_TOPIC_NAME
     const logs = rescues.filter((rescue) => !isShard(rescue))
     await recover(rescues.filter(isShard))
-    // Open new terms and rewind the consumer groups before the partitions accept writes again, since producers then reuse lost offsets.
-    const cuts = cutTopics(metadata, await this.#chooseTails(logs), plan.metadata !== undefined)
     // Do not wait for brokers on a new store: they may get no metadata until the recovery ends, and serve nothing until they catch up.
     const serving = survivors.filter(({ broker }) => !plan.lostBrokers.includes(broker))
-    await this.#openTerms(cuts, serving)
-    for (const part of inParts(rewindsOf(cuts), TOPICS_AT_ONCE)) await this.#retry(() => rewindGroups(part))
+    await this.#openTerms(
+      cutTopics(metadata, await this.#chooseTails(logs), plan.metadata !== undefined),
+      serving,
+    )
     await recover(logs)
     await record(self, [], true)
     return metadata.operationStartedBy(shared.requestId)!.id
@@ -230,7 +245,7 @@ class UnsafeRecovery {
   }
 
   /** Marks each surviving log as chosen up to its end. Returns the next offset of each partition. */
-  async #chooseTails(rescues: readonly Rescue[]): Promise<Map<GroupId, number>> {
+  async #chooseTails(rescues: readonly Pick<Rescue, 'broker' | 'group'>[]): Promise<Map<GroupId, number>> {
     const ends = new Map<GroupId, number>()
     for (const part of byBroker(rescues).flatMap((own) => inParts(own, GROUPS_MAX))) {
       const groups = part.map(({ group }) => group)
@@ -240,14 +255,22 @@ class UnsafeRecovery {
     return ends
   }
 
-  /** Opens the topics' new terms, and waits until all surviving brokers know them, so that none serves new records under the old term. */
-  async #openTerms(cuts: readonly CutTopic[], survivors: readonly ReplicaId[]): Promise<void> {
+  /**
+   * Opens the topics' new terms and rewinds their consumer groups. Call it before the partitions accept writes again, since producers then
+   * reuse lost offsets. It waits until all survivors know the terms, so that none serves new records under an old one.
+   */
+  async #openTerms(
+    cuts: readonly CutTopic[],
+    survivors: readonly Pick<ReplicaId, 'broker'>[],
+  ): Promise<void> {
     const open = ({ topic, ends }: CutTopic) =>
       this.#retry(() => this.#parts.directory.openTerm(topic, ends)).catch((error: unknown) => {
         if (!hasCode(error, 'topic-not-found')) throw error
       })
     for (const part of inParts(cuts, TOPICS_AT_ONCE)) await Promise.all(part.map(open))
     await Promise.all(survivors.map(({ broker }) => this.#retry(() => this.#survivors.learn(broker))))
+    for (const part of inParts(rewindsOf(cuts), TOPICS_AT_ONCE))
+      await this.#retry(() => this.#parts.rewindGroups(part))
   }
 
   /** Force-removes a lost broker, which rebuilds its replicas of healthy partitions elsewhere and keeps new partitions off it. */
@@ -332,7 +355,7 @@ function checkNeeded({ metadata, partitions, lostBrokers }: RecoveryPlan): void 
     'The metadata and all partitions have a majority: nothing is lost.',
     lostBrokers.length === 0
       ? 'No recovery is needed.'
-      : `Replace the disk of broker ${lostBrokers.join(', ')}, or remove it with force. If a broker is abstaining, see docs/guides/damage.md#an-unreadable-last-write.`,
+      : `Replace the disk of broker ${lostBrokers.join(', ')}, or remove it with force.`,
   )
 }
 
@@ -342,9 +365,8 @@ function noteOf({ lostBrokers, metadata, partitions }: RecoveryPlan, by: string)
   return `${by.slice(0, 200)} recovered ${what} without broker ${lost}. Data that only those brokers had is lost.`
 }
 
-function byBroker(rescues: readonly Rescue[]): Rescue[][] {
-  const brokers = new Set(rescues.map(({ broker }) => broker))
-  return [...brokers].map((id) => rescues.filter(({ broker }) => broker === id))
+function byBroker<Item extends { readonly broker: BrokerId }>(items: readonly Item[]): Item[][] {
+  return [...groupBy(items, ({ broker }) => broker).values()]
 }
 
 function includesBroker(replicas: readonly ReplicaId[], id: BrokerId): boolean {

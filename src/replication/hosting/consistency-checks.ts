@@ -42,8 +42,6 @@ export interface ConsistencyCheckOptions extends Pick<DisputeOptions, 'diverged'
   send(to: BrokerId, digest: Digest): void
   /** Reports that a peer's replica differs from this broker's. Called once per peer and group. */
   error(sentence: string): void
-  /** Stops a replica whose state machine disagrees with a majority, although their logs are the same. */
-  outvoted(group: GroupId, sentence: string): void
 }
 
 /** The state of the comparison with one other voter of one group. */
@@ -249,7 +247,7 @@ export class ConsistencyChecks {
       }
       const sameCount = sums.filter((sum) => sum === state.sum).length
       if (sameCount >= majority(replica.paxos.configuration.voters.length))
-        this.#options.outvoted(group, `${sentence} A majority agrees with that broker.`)
+        this.#options.diverged(group, new Error(`${sentence} A majority agrees with that broker.`), false)
     }
   }
 

@@ -79,7 +79,11 @@ export class Hosting {
     isStopped: () => boolean,
   ): Promise<void> {
     const { host } = this.#options
-    const diverged = ((await host.store.notes.read('diverged')) ?? []) as GroupId[]
+    const { notes } = host.store
+    const diverged = (await notes.has('diverged'))
+      ? ((await notes.read('diverged')) as GroupId[] | undefined)
+      : []
+    if (diverged === undefined) throw new DamagedStoreError('The list of diverged replicas is damaged.')
     this.#diverged = new Set(diverged.filter((group) => groups.some((found) => found.group === group)))
     if (this.#diverged.size < diverged.length) await this.#saveDiverged()
     for (const found of groups) {
@@ -169,7 +173,7 @@ export class Hosting {
   }
 
   /** Stops this broker's replica of a partition until the next start of the broker. Other groups go on. */
-  stopReplica(group: GroupId, failure: Error): void {
+  #stopReplica(group: GroupId, failure: Error): void {
     const hosted = this.#options.registry.remove(group)
     if (hosted === undefined) return
     hosted.stop(movedAway())
@@ -178,14 +182,15 @@ export class Hosting {
 
   /** Stops a replica that no majority confirms. If a majority has other entries, the replica stays stopped until it is deleted. */
   stopDiverged(group: GroupId, failure: Error, isOutvoted: boolean): void {
-    this.stopReplica(group, failure)
+    this.#stopReplica(group, failure)
     if (!isOutvoted) return
     this.#diverged.add(group)
     this.#track(this.#saveDiverged())
   }
 
   #saveDiverged(): Promise<void> {
-    return this.#options.host.store.notes.write('diverged', [...this.#diverged])
+    const { notes } = this.#options.host.store
+    return this.#diverged.size === 0 ? notes.remove('diverged') : notes.write('diverged', [...this.#diverged])
   }
 
   #noteStopped(group: GroupId, configuration: Configuration, failure: Error): void {
@@ -297,7 +302,7 @@ export class Hosting {
       self,
       host,
       onLeaderChange: () => registry.roleChanged(group),
-      onMachineFailure: (failure) => this.stopReplica(group, failure),
+      onMachineFailure: (failure) => this.#stopReplica(group, failure),
     }
     const opened = stored.failure ?? openOrFailure(this.kindOf(topic), start, topic)
     if (opened instanceof MachineFailure) return this.#noteStopped(group, configuration, opened)

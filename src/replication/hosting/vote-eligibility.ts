@@ -104,7 +104,7 @@ export class VoteEligibility {
     lossDetector.began(starts, seenStores(await store.notes.read('seen')))
     if (store.doubt !== undefined) heartbeats.setInDoubt(true)
     const isLost = store.hasLostWrites || hasShrunk(starts)
-    if (isLost || (await store.notes.read('fenced')) !== undefined) heartbeats.exclude()
+    if (isLost || (await store.notes.has('fenced'))) heartbeats.exclude()
     this.#ticker.runNow()
   }
 

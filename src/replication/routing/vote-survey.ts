@@ -4,8 +4,9 @@ import type { BrokerId, GroupId } from '../../base/ids.ts'
 import type { Conditions } from '../../base/observability/conditions.ts'
 import type { BackgroundTask, TaskRunner } from '../../base/time/background-task.ts'
 import type { Clock } from '../../base/time/clock.ts'
+import { isInternalTopic } from '../../base/topic.ts'
 import type { VoteSummary } from '../../consensus/paxos/effects.ts'
-import type { AnyReplica } from '../hosting/group-kind.ts'
+import type { AnyReplica, Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
 import type { VoteEligibility } from '../hosting/vote-eligibility.ts'
 import type { CallTable } from './call-table.ts'
@@ -22,11 +23,19 @@ export const TORN_WAIT_MS = 5_000
 
 interface Parts {
   readonly registry: Registry
+  readonly metadata: Placements
   readonly voteEligibility: VoteEligibility
   readonly calls: CallTable
   readonly clock: Clock
   readonly tasks: TaskRunner
   readonly conditions: Conditions
+}
+
+interface SurveyedCluster {
+  /** Whether the metadata is current. The unreadable write may have created a group, and voted in it. */
+  knowsAllGroups(): boolean
+  /** Opens a new term at the end of each of these partitions, before it gives the offsets of lost records to new ones. */
+  acceptLoss(groups: readonly GroupId[]): Promise<void>
 }
 
 /**
@@ -37,8 +46,10 @@ export class VoteSurvey {
   readonly #parts: Parts
   /** Replies with null for a group that does not run at the broker, or whose store is fenced. */
   readonly #call: Call<readonly GroupId[], readonly (VoteSummary | null)[]>
+  /** The partitions with one replica that may go on, although the doubt cannot end yet. */
+  readonly #withNewTerm = new Set<GroupId>()
   #task: BackgroundTask | undefined
-  /** When the surveys began, or all voters last answered one. */
+  /** When the surveys began, or a replica in doubt last got the answers of all its voters. */
   #answeredAtMs = 0
 
   constructor(parts: Parts) {
@@ -54,15 +65,14 @@ export class VoteSurvey {
     })
   }
 
-  /** `knowsAllGroups` says whether the metadata is current. The unreadable write may have created a group, and voted in it. */
-  start(knowsAllGroups: () => boolean): void {
+  start(cluster: SurveyedCluster): void {
     const { voteEligibility, tasks, clock } = this.#parts
     if (voteEligibility.doubt === undefined) return
     const waitMs = voteEligibility.doubt === 'torn' ? TORN_WAIT_MS : Infinity
     this.#answeredAtMs = clock.nowMs()
     this.#task = tasks.add({
       subject: () => "The check of this broker's last write",
-      run: () => (clock.nowMs() < this.#answeredAtMs + waitMs ? this.#settle(knowsAllGroups()) : this.#end()),
+      run: () => (clock.nowMs() < this.#answeredAtMs + waitMs ? this.#settle(cluster) : this.#end()),
       pauseMs: PAUSE_MS,
       reportsWaiting: true,
     })
@@ -74,16 +84,32 @@ export class VoteSurvey {
   }
 
   /** Ends the doubt if all replicas have settled it. Otherwise runs one survey and throws, so that the task tries again. */
-  async #settle(knowsAllGroups: boolean): Promise<void> {
+  async #settle(cluster: SurveyedCluster): Promise<void> {
     const { registry, calls, conditions } = this.#parts
     const open = [...registry.replicas()].filter(({ paxos }) => !paxos.isDoubtSettled)
-    if (open.length === 0 && knowsAllGroups && registry.stoppedAt(calls.self).length === 0) return this.#end()
+    const surveyed = open.filter((replica) => !this.#isOnlyCopy(replica))
+    if (surveyed.length === 0 && cluster.knowsAllGroups()) {
+      if (open.length > 0) await cluster.acceptLoss(open.map(({ group }) => group))
+      // A stopped replica runs again after a restart, and must then still be in doubt.
+      if (registry.stoppedAt(calls.self).length === 0) return this.#end()
+      for (const { group } of open) this.#withNewTerm.add(group)
+    }
     const silent = new Set<BrokerId>()
-    for (const replicas of inParts(open, GROUPS_AT_ONCE)) await this.#survey(replicas, silent)
+    for (const replicas of inParts(surveyed, GROUPS_AT_ONCE)) await this.#survey(replicas, silent)
     const awaited = silent.size === 0 ? 'the other replicas' : `broker ${[...silent].join(', ')}`
     const message = `The last write in this broker's journal is unreadable, and may have been confirmed. The broker waits for ${awaited} to show what it may have lost. Replicas that do not vote meanwhile: ${open.length}.`
-    conditions.set('abstaining', message, { holdMs: TORN_WAIT_MS + TIMEOUT_MS })
+    if (open.length === 0) conditions.end('abstaining')
+    else conditions.set('abstaining', message, { holdMs: TORN_WAIT_MS + TIMEOUT_MS })
     throw new SynodError('no-quorum', message)
+  }
+
+  /** Whether the replica has no other voter to ask, and may have lost records that clients have seen. */
+  #isOnlyCopy({ group, paxos }: AnyReplica): boolean {
+    const { voteEligibility, metadata } = this.#parts
+    if (voteEligibility.doubt !== 'damaged' || this.#withNewTerm.has(group)) return false
+    const topic = metadata.partition(group)?.topic
+    const isOnlyVoter = paxos.isVoter && paxos.configuration.voters.length === 1
+    return isOnlyVoter && topic !== undefined && !isInternalTopic(topic.name)
   }
 
   /** Gives each replica the answers of its voters, and adds the brokers that did not respond to `silent`. */
@@ -111,7 +137,8 @@ export class VoteSurvey {
       paxos.configuration.voters.every(
         ({ broker, store }) => broker === calls.self || answers.get(group)!.get(broker)?.store === store,
       )
-    if (replicas.every(isAnswered)) this.#answeredAtMs = clock.nowMs()
+    // The doubt ends for all groups at once. So a silent voter of one group must not end it while another group is catching up.
+    if (replicas.some(isAnswered)) this.#answeredAtMs = clock.nowMs()
   }
 
   async #end(): Promise<void> {

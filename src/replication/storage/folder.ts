@@ -1,6 +1,6 @@
 import { chmod, readdir, readFile, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createFolderDurably } from '../../base/files.ts'
+import { createFolderDurably, isGone } from '../../base/files.ts'
 import { codeOf, messageOf } from '../../base/errors.ts'
 import { DataFolderError } from './storage-errors.ts'
 
@@ -67,10 +67,6 @@ export async function namesIn(folder: string): Promise<readonly string[]> {
     if (isGone(error)) return []
     throw unreadable(folder, error)
   }
-}
-
-export function isGone(error: unknown): boolean {
-  return codeOf(error) === 'ENOENT'
 }
 
 /** The error for a file that cannot be read. An I/O error may be transient, so the file counts as neither missing nor damaged. */

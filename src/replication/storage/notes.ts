@@ -33,7 +33,7 @@ export type NoteName =
 export const FENCED_FILE = 'outsider.json'
 
 export interface Notes {
-  /** Returns undefined if the note is missing or corrupt. Losing a note does not count as damage to the store. */
+  /** Returns undefined if the note is missing or corrupt. A note that forbids something still does so if it is corrupt: see `has`. */
   read(name: NoteName): Promise<unknown>
   /** Whether the note exists, even if it is corrupt. */
   has(name: NoteName): Promise<boolean>

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { TORN_WAIT_MS } from '../../../src/replication/routing/vote-survey.ts'
 import { raiseDoubt, type Doubt } from '../../../src/replication/storage/notes.ts'
-import type { TestCluster } from '../../support/cluster.ts'
+import { hasReplicas, ids, metadataOf, topicOn } from '../../broker/recovery/scene.ts'
+import { TestCluster } from '../../support/cluster.ts'
 import { test } from '../../support/runner/tiers.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { withTopic } from '../with-topic.ts'
@@ -84,4 +85,58 @@ test('a leader that has counted a forgotten vote sends its entry again', async (
   await cluster.finish(cluster.append(forgetful, topic, 'later'))
   await cluster.pass(200)
   assert.deepEqual(await cluster.finish(cluster.read(forgetful, topic)), ['confirmed', 'later'])
+})
+
+for (const [has, kept] of [
+  ['lacks', []],
+  ['has', ['confirmed']],
+] as const)
+  test(`a recovery gives up the broker that an abstaining one waits for, which ${has} the last record`, async (t) => {
+    const { cluster, topic } = await afterPowerCut(t, { 2: 'damaged' }, has === 'lacks')
+    for (const id of [2, 3]) await cluster.open(id)
+    await cluster.pass(2_000)
+    await cluster.finish(cluster.services(3).recovery.run({ isDryRun: false, lost: ids(1), by: 'test' }))
+    await cluster.allReady()
+    await isSettled(cluster)
+    await hasReplicas(cluster, topic.name, 2)
+    const recovered = metadataOf(cluster).topic(topic.name)!
+    assert.deepEqual(recovered.terms?.at(-1)?.starts, [kept.length])
+    await cluster.finish(cluster.append(3, recovered, 'later'))
+    await cluster.pass(200)
+    assert.deepEqual(await cluster.finish(cluster.read(2, recovered)), [...kept, 'later'])
+  })
+
+for (const [doubt, starts] of [
+  ['damaged', [2]],
+  ['torn', undefined],
+] as const)
+  test(`a partition with one replica gets ${starts ? 'a' : 'no'} new term after a ${doubt} last write`, async (t) => {
+    const cluster = await TestCluster.start(t)
+    const topic = await topicOn(cluster, 'alone', 2)
+    await topicOn(cluster, 'replicated', 1, 2, 3)
+    await cluster.finish(cluster.append(2, topic, 'last'))
+    await cluster.kill(2)
+    await raiseDoubt(cluster.disk(2).notes, doubt)
+    await cluster.open(2)
+    await cluster.until(() => cluster.leaderOf(topic))
+    assert.deepEqual(metadataOf(cluster).topic('alone')!.terms?.at(-1)?.starts, starts)
+    assert.equal(metadataOf(cluster).topic('replicated')!.terms, undefined)
+    await cluster.finish(cluster.append(2, topic, 'later'))
+    assert.deepEqual(await cluster.finish(cluster.read(2, topic)), ['before', 'last', 'later'])
+  })
+
+test('a silent voter of one partition does not end the doubt of another that is catching up', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 5 })
+  await topicOn(cluster, 'other', 2, 4, 5)
+  const topic = await topicOn(cluster, 'orders', 1, 2, 3)
+  for (const id of [2, 5]) await cluster.kill(id)
+  await cluster.pass(3_000)
+  await cluster.finish(cluster.append(1, topic, 'missed'))
+  await raiseDoubt(cluster.disk(2).notes, 'torn')
+  cluster.network.loses = (_from, to, group) => to === 2 && group === topic.partitions[0]!.group
+  await cluster.open(2)
+  await cluster.pass(2 * TORN_WAIT_MS)
+  assert.equal(cluster.broker(2).node.store.doubt, 'torn')
+  cluster.network.loses = () => false
+  await isSettled(cluster)
 })

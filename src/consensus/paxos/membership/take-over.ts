@@ -14,7 +14,7 @@ export function tailEnd({ log }: Core): number {
 /** Begins an unsafe recovery: commits and applies the undecided entries, so the host can see where the log ends before it grows. */
 export function onChooseTail(core: Core): void {
   // Nothing to do if an earlier attempt has already made this replica the only voter.
-  if (core.voters.length === 1 && core.isVoter) return
+  if (core.voters.length === 1 && core.isVoter && !core.awaitsSurvey) return
   stepDown(core)
   core.endPull()
   learnChosen(core, tailEnd(core), 'held')

@@ -63,7 +63,7 @@ function allVotes(core: Core, answers: ReadonlyMap<BrokerId, VoteSummary>): Vote
   const number = Math.max(1, core.configuration.number)
   const votes = [summarizeVotes(core)]
   for (const { broker, store } of voters) {
-    if (broker === core.self || core.storeStatus?.givenUp?.has(store) === true) continue
+    if (broker === core.self) continue
     const answer = answers.get(broker)
     if (answer?.store !== store || answer.configuration > number) return undefined
     if (answer.configuration === number) votes.push(answer)

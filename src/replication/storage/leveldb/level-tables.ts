@@ -1,9 +1,10 @@
 import { open, readFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
-import { isGone, unreadable } from '../folder.ts'
+import { isGone } from '../../../base/files.ts'
+import { unreadable } from '../folder.ts'
 import { crc32c } from '../../../base/codec/crc32c.ts'
-import { maskChecksum, readLevelVarint } from './level-encoding.ts'
+import { maskChecksum, readLevelVarint, unlessMalformed } from './level-encoding.ts'
 
 const FOOTER_BYTES = 48
 /** Far larger than any valid index block: a table has a few MiB, with one index entry per 4 KiB. */
@@ -83,15 +84,13 @@ async function partOf(file: FileHandle, position: number, byteCount: number): Pr
 export function isIntactTable(table: Buffer): boolean {
   const footerAt = table.length - FOOTER_BYTES
   if (footerAt < 0 || table.readBigUInt64LE(table.length - 8) !== MAGIC) return false
-  try {
+  const blocks = unlessMalformed(() => {
     const footer = new ByteReader(table.subarray(footerAt, -8))
     const about = blockAt(table, handleFrom(footer))
     const index = blockAt(table, handleFrom(footer))
-    return [...handlesIn(about), ...handlesIn(index)].every((handle) => blockAt(table, handle).length >= 0)
-  } catch (error) {
-    if (error instanceof RangeError || error instanceof MalformedBytesError) return false
-    throw error
-  }
+    return [...handlesIn(about), ...handlesIn(index)].map((handle) => blockAt(table, handle))
+  })
+  return blocks !== undefined
 }
 
 /** Throws RangeError if the block is out of bounds or fails its checksum. */

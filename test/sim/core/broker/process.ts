@@ -248,7 +248,6 @@ export class BrokerProcess {
       clock: this.clock,
       store: this.store,
       exchangeMs: swarm.digestEveryMs,
-      outvoted: (_group, sentence) => this.#host.fatal(new Error(sentence)),
       replicas: () => this.replicas.values(),
       replica: (group) => this.replicas.get(group),
       isAlive: (broker) => this.heartbeats.isAlive(broker),
