@@ -1,16 +1,18 @@
 // The clients whose pauses are measured. A Kafka program takes the brokers, a group and its settings as arguments. It sends a record to
 // the topic `out` twice per second and prints `stored` for each receipt. It prints `record OFFSET` for each record of the topic `in`.
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { LANGUAGES, scriptOf } from '../../test/clients/runner/languages.ts'
+import { LANGUAGES, scriptOf, type Language } from '../../test/clients/runner/languages.ts'
 import { installedJars, SMALL_JVM } from '../../test/stress/outside/kafka/java.ts'
 import { nodePackage, OUTSIDE, pythonEnvironment } from '../../test/stress/outside/prepare.ts'
 import { documentedProxies } from '../../test/stress/outside/proxies/proxies.ts'
 import { MAIN } from '../../test/support/dev-cluster.ts'
-import { TICK_MS, workerTopic, type Cluster } from './cluster.ts'
+import { within } from '../../test/support/eventually.ts'
+import { START_MS_MAX, TICK_MS, workerTopic, type Cluster } from './cluster.ts'
 
 const SOURCES = resolve('bench/pauses')
 const BUILT = join(OUTSIDE, '.cache', 'pauses')
@@ -54,7 +56,7 @@ export const KAFKA_CLIENTS = [
   {
     name: 'kafkajs',
     words: () => [process.execPath, fileURLToPath(new URL('ticks.js', import.meta.url))],
-    tuned: ['requestTimeout=5000', 'maxWaitTimeInMs=1000'],
+    tuned: ['socket.setTimeout=5000', 'maxWaitTimeInMs=1000'],
   },
 ]
 
@@ -84,6 +86,14 @@ function byOffset(name: string, lines: readonly string[], pattern = /^record (\d
   return { name, progress }
 }
 
+/** Clients start one after another. Together they would overload the brokers, and some would leave the first one before its fault. */
+async function started(client: Client): Promise<Client> {
+  await within(START_MS_MAX, () =>
+    assert.ok(client.progress() !== undefined, `The ${client.name} does not start.`),
+  )
+  return client
+}
+
 /** Starts those whose names match. */
 export async function startKafkaClients(cluster: Cluster, only: RegExp): Promise<Client[]> {
   const clients: Client[] = []
@@ -97,40 +107,42 @@ export async function startKafkaClients(cluster: Cluster, only: RegExp): Promise
       const { lines } = cluster.run(name + suffix, [...words(), ...args])
       const progress = () => (lines.includes('stored') ? lines.lastIndexOf('stored') : undefined)
       clients.push(
-        { name: `${name} producer${suffix}`, progress },
+        await started({ name: `${name} producer${suffix}`, progress }),
         byOffset(`${name} consumer${suffix}`, lines),
       )
     }
-  return clients
+  return Promise.all(clients.map(started))
 }
 
 /** The libraries run as the callers of their conformance cases, if their names match. */
-export function startSynodClients(cluster: Cluster, only: RegExp): Client[] {
+export async function startSynodClients(cluster: Cluster, only: RegExp): Promise<Client[]> {
   const urls = cluster.urls.join()
-  const libraries = LANGUAGES.flatMap((language) =>
-    Object.entries({
-      producer: ['out', 'feed'],
-      subscriber: ['in', 'subscribe'],
-      worker: [workerTopic(language), 'work'],
-    }).flatMap(([role, args]) => {
-      const name = `${LIBRARY_NAMES[language]} ${role}`
-      if (!only.test(name)) return []
-      const program = cluster.run(name, [
-        'sh',
-        scriptOf(language, 'conformance/run'),
-        'caller',
-        urls,
-        ...args,
-      ])
-      const feed = async () => {
-        for (; program.isRunning; await sleep(TICK_MS)) program.write('x\n')
-      }
-      if (role === 'producer') void feed()
-      return byOffset(name, program.lines)
-    }),
-  )
+  const clients: Client[] = []
+  const startCaller = async (name: string, language: Language, args: readonly string[]) => {
+    if (!only.test(name)) return
+    const program = cluster.run(name, ['sh', scriptOf(language, 'conformance/run'), 'caller', ...args])
+    const feed = async () => {
+      for (; program.isRunning; await sleep(TICK_MS)) program.write('x\n')
+    }
+    if (args.includes('feed')) void feed()
+    clients.push(await started(byOffset(name, program.lines)))
+  }
+  for (const language of LANGUAGES) {
+    const name = LIBRARY_NAMES[language]
+    await startCaller(`${name} producer`, language, [urls, 'out', 'feed'])
+    await startCaller(`${name} subscriber`, language, [urls, 'in', 'subscribe'])
+    await startCaller(`${name} worker`, language, [urls, workerTopic(language), 'work'])
+  }
+  // An error of its own broker would send this producer to the failed one.
+  const [first, second, third] = cluster.urls
+  await startCaller('A producer at another broker', 'typescript', [
+    [third, first, second].join(),
+    'out',
+    'feed',
+  ])
   const tail = cluster.run('tail', [process.execPath, MAIN, 'tail', 'in', '--url', urls])
-  return [...libraries, byOffset('`synod tail`', tail.lines, /^0@(\d+)/), startEventSource(cluster)]
+  clients.push(await started(byOffset('`synod tail`', tail.lines, /^0@(\d+)/)))
+  return [...clients, await started(startEventSource(cluster))]
 }
 
 /** An EventSource knows one address, so it reads through the manual's HAProxy, which here prefers the first broker. */

@@ -2,12 +2,10 @@
 // It needs root, and prints the tables of docs/explanation/recovery-times.md.
 // Options: --seconds N (how long to watch after a fault), --killed, --vanished or --isolated (only these faults), --synod or --kafka
 // (only this system), --only PATTERN (only these libraries), --built (the clients are built already), --keep (keeps the logs).
-import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { within } from '../../test/support/eventually.ts'
 import { enterPrivateNamespaces } from '../../test/support/hosts/namespaces.ts'
 import { benchOptions } from '../support/options.ts'
 import {
@@ -17,7 +15,7 @@ import {
   startSynodClients,
   type Client,
 } from './clients.ts'
-import { Cluster, START_MS_MAX, type Fault, type System } from './cluster.ts'
+import { Cluster, type Fault, type System } from './cluster.ts'
 
 const FAULTS = ['killed', 'vanished', 'isolated'] as const satisfies Fault[]
 const SAMPLE_MS = 50
@@ -44,12 +42,8 @@ async function start(system: System, fault: Fault) {
   const cluster = await Cluster.start(system, join(folder, `${system}-${fault}`))
   const clients = [
     ...(await startKafkaClients(cluster, only)),
-    ...(system === 'Synod' ? startSynodClients(cluster, only) : []),
+    ...(system === 'Synod' ? await startSynodClients(cluster, only) : []),
   ]
-  await within(START_MS_MAX, () => {
-    for (const client of clients)
-      assert.ok(client.progress() !== undefined, `The ${client.name} does not start on ${system}.`)
-  })
   return { cluster, clients }
 }
 
@@ -75,8 +69,9 @@ function printTable(head: readonly string[], rows: readonly (readonly string[])[
 /** The pauses of each client, by fault and then by system. */
 const pauses = new Map<string, string[]>()
 for (const fault of faults) {
-  // Both systems run at once, which halves the time. The load is light once all programs have started.
-  const started = await Promise.all(systems.map((system) => start(system, fault)))
+  // Both systems run at once, which halves the time. Kafka starts first, because the load of its start could move Synod's leaders.
+  const started = []
+  for (const system of systems.toReversed()) started.unshift(await start(system, fault))
   await sleep(SETTLE_MS)
   for (const { cluster } of started) await cluster.firstLeads()
   for (const { cluster } of started) cluster.inject(fault)

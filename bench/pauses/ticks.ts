@@ -1,4 +1,5 @@
 // A producer and a consumer with kafkajs. clients.ts describes the arguments and the output.
+import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import kafkajs from 'kafkajs'
 
@@ -6,7 +7,14 @@ const [brokers, groupId, ...more] = process.argv.slice(2) as [string, string, ..
 const settings = Object.fromEntries(
   more.map((setting) => [setting.split('=')[0]!, Number(setting.split('=')[1])]),
 )
-const kafka = new kafkajs.Kafka({ brokers: brokers.split(','), ...settings })
+// After a request's timeout, kafkajs keeps using the same connection. Only a timeout of the socket makes it look for another broker.
+const idleMs = settings['socket.setTimeout']
+const kafka = new kafkajs.Kafka({
+  brokers: brokers.split(','),
+  ...(idleMs !== undefined && {
+    socketFactory: ({ host, port, onConnect }) => connect(port, host, onConnect).setTimeout(idleMs),
+  }),
+})
 
 const consumer = kafka.consumer({ groupId, ...settings })
 await consumer.connect()

@@ -131,6 +131,12 @@ test('a replica whose state a majority contradicts stops, although its log is th
   await cluster.finish(cluster.append(odd, topic, 'works'))
 })
 
+test('a broker whose metadata a majority contradicts stops @long', async (t) => {
+  const { cluster } = await started(t)
+  t.mock.method(cluster.broker(2).node.metadata, 'checksumOf', () => 1)
+  await assert.rejects(cluster.pass(70_000), /Group 0 has another state/)
+})
+
 test('replicas that all differ are reported and go on @long', async (t) => {
   const { cluster, topic, group } = await started(t)
   for (const { id, node } of cluster.brokers)

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { CONSUMER_LIMITS } from '../../../../src/services/groups/port/kafka-consumers.ts'
 import { isKafkaRejection } from '../../../../src/services/groups/port/kafka.ts'
 import { groupScene } from './scene.ts'
 import { test } from '../../../support/runner/tiers.ts'
@@ -44,4 +45,18 @@ test('a killed coordinator causes no rebalance, and only the session of a silent
     members.map(({ member, heardMs }) => [member, heardMs < 1_000]),
     [['kafka:x', true]],
   )
+})
+
+test('a topic does not grow beyond the partitions that a group with members may have', async (t) => {
+  const { cluster, topic, ref, gateway } = await groupScene(t, { mode: 'ordered' })
+  const { groups, kafkaConsumers } = cluster.services(gateway)
+  const grow = (partitions: number) =>
+    groups.withRoom(topic, partitions, { group: 'test', caller: '', isAdmin: true }, async () => topic)
+  const { partitionsPerGroup } = CONSUMER_LIMITS
+  await cluster.finish(grow(partitionsPerGroup + 1))
+  const profile = { clientId: 'c', clientHost: 'h', topicNames: [topic.name], rebalanceMs: 60_000 }
+  const fields = { protocol: 'consumer', member: 'x', epoch: 0, profile, owned: [], mayCreate: true } as const
+  await cluster.finish(kafkaConsumers.heartbeat(ref, fields, [topic]))
+  assert.match((await cluster.refused(grow(partitionsPerGroup + 1), 'too-many-groups')).message, /KIP-848/)
+  await cluster.finish(grow(partitionsPerGroup))
 })
