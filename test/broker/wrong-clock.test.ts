@@ -62,6 +62,19 @@ test('a broker that starts with a wrong clock is corrected, and logs the beginni
   )
 })
 
+for (const errorMs of [HOUR_MS, -HOUR_MS])
+  test(`a broker that starts with a clock error of ${errorMs} ms is corrected while another one is down`, async (t) => {
+    const { cluster } = await withTopic(t)
+    await cluster.pass(500)
+    for (const id of [1, 3]) await cluster.kill(id)
+    cluster.wallOffsetMs.set(1, errorMs)
+    const { node } = await cluster.open(1)
+    await cluster.allReady()
+    await cluster.pass(500)
+    assert.ok(Math.abs(node.time.correctionMs + errorMs) < 2_000)
+    assert.equal(cluster.broker(2).node.time.correctionMs, 0)
+  })
+
 const YEAR_MS = 365 * 24 * HOUR_MS
 const KEYED = { idempotency: { kind: 'key', key: 'k', fingerprint: new Uint8Array(32) } } as const
 

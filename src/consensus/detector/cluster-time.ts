@@ -11,6 +11,8 @@ interface Reading {
   readonly min: number
   readonly max: number
   readonly jumpMs: number
+  /** A majority of the clocks agrees with this one, as far as its broker knows. */
+  readonly isConfirmed?: boolean
 }
 
 /** Clocks that are further apart than this do not agree. It allows for heartbeats that were held up. */
@@ -58,10 +60,10 @@ export class ClusterTime {
    * Records a peer's clock reading, in epoch milliseconds, that was taken at most `ageMaxMs` ago. Without its age, a reading
    * that waited in a buffer during a network failure would look like a clock that is behind.
    */
-  heard(peer: BrokerId, wallMs: number, ageMaxMs: number, jumpMs = 0): void {
+  heard(peer: BrokerId, wallMs: number, ageMaxMs: number, jumpMs = 0, isConfirmed = false): void {
     if (!this.#peers.has(peer)) return
     const min = wallMs - this.#options.nowMs()
-    this.#peers.set(peer, { min, max: min + ageMaxMs, jumpMs })
+    this.#peers.set(peer, { min, max: min + ageMaxMs, jumpMs, isConfirmed })
     this.#setBounds()
     if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
     // Stop ignoring a jump of the local wall clock if the new setting agrees with the majority of the clocks.
@@ -75,10 +77,24 @@ export class ClusterTime {
   }
 
   /** The clock fields for this broker's heartbeats. */
-  reading(): Pick<Heartbeat, 'wallMs' | 'jumpMs'> {
+  reading(): Pick<Heartbeat, 'wallMs' | 'jumpMs' | 'isClockConfirmed'> {
     const wallMs = this.ownMs
     const jumpMs = Math.round(this.own.ignoredMs)
-    return jumpMs === 0 ? { wallMs } : { wallMs, jumpMs }
+    return {
+      wallMs,
+      ...(jumpMs !== 0 && { jumpMs }),
+      ...(this.#isConfirmed(wallMs) && { isClockConfirmed: true }),
+    }
+  }
+
+  /** Whether the clocks of a majority certainly agree with this broker's. Of two brokers, neither can outvote the other. */
+  #isConfirmed(ownMs: number): boolean {
+    const offsetMs = ownMs - this.#options.nowMs()
+    let agreeing = 1
+    for (const peer of this.#peers.values())
+      if (peer !== undefined && Math.max(offsetMs - peer.min, peer.max - offsetMs) <= CLOCK_TOLERANCE_MS)
+        agreeing++
+    return this.#peers.size > 1 && agreeing >= majority(this.#peers.size + 1)
   }
 
   /** The correction applied to the local clock; 0 unless a majority contradicts it. */
@@ -130,8 +146,13 @@ export class ClusterTime {
 
   /** Recomputes the bounds of the true time from the peers' clocks. If most clocks are right, every majority includes a right one. */
   #setBounds(): void {
-    const heard = [...this.#peers.values()].filter((range) => range !== undefined)
-    const quorum = majority(this.#peers.size + 1)
+    let heard = [...this.#peers.values()].filter((range) => range !== undefined)
+    let quorum = majority(this.#peers.size + 1)
+    // A broker that starts while a peer is down hears too few clocks. The others may still know that peer's, so their verdict counts.
+    if (heard.length < quorum) {
+      heard = heard.filter(({ isConfirmed }) => isConfirmed)
+      quorum = heard.length
+    }
     this.#earliest = heard.map(({ min }) => min).sort((a, b) => b - a)[quorum - 1] ?? -Infinity
     this.#latest = heard.map(({ max }) => max).sort((a, b) => a - b)[quorum - 1] ?? Infinity
   }

@@ -52,5 +52,7 @@ export interface Heartbeat extends Pulse {
   readonly wallMs: number
   /** How far the sender's wall clock has jumped ahead of `wallMs`, or behind it if this is negative. */
   readonly jumpMs?: number
+  /** The clocks of a majority agree with `wallMs`. */
+  readonly isClockConfirmed?: boolean
   readonly store: StoreReport
 }

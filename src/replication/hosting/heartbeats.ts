@@ -183,7 +183,8 @@ export class Heartbeats {
   received(from: BrokerId, heartbeat: Heartbeat): void {
     const { detector, lossDetector, time, clock } = this.#options
     const ageMaxMs = detector.ageMaxMs(from, heartbeat, clock.nowMs())
-    if (ageMaxMs !== undefined) time.heard(from, heartbeat.wallMs, ageMaxMs, heartbeat.jumpMs)
+    if (ageMaxMs !== undefined)
+      time.heard(from, heartbeat.wallMs, ageMaxMs, heartbeat.jumpMs, heartbeat.isClockConfirmed)
     const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
     this.events.emit('heartbeat', from, isNewProcess)
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)

@@ -1,7 +1,7 @@
 import { chmod, readdir, readFile, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createFolderDurably, isGone } from '../../base/files.ts'
-import { codeOf, messageOf } from '../../base/errors.ts'
+import { messageOf } from '../../base/errors.ts'
 import { DataFolderError } from './storage-errors.ts'
 
 /** The permissions of the group and of all other users. */

@@ -20,6 +20,7 @@ const FULL = 8
 /** The sender's wall clock has jumped. With either flag, the size of the jump follows the heartbeat; older readers ignore it. */
 const JUMPED_AHEAD = 16
 const JUMPED_BACK = 32
+const CLOCK_CONFIRMED = 64
 
 const storeId = checked<string, StoreId>(
   shortText,
@@ -46,11 +47,24 @@ const PACKED = struct({
 export const HEARTBEAT: Layout<Heartbeat> = {
   write(
     writer,
-    { bootId, sequence, acknowledged, wallMs, heard, stalled, draining, full, store, jumpMs = 0 },
+    {
+      bootId,
+      sequence,
+      acknowledged,
+      wallMs,
+      heard,
+      stalled,
+      draining,
+      full,
+      store,
+      jumpMs = 0,
+      isClockConfirmed,
+    },
   ) {
     const pulse = (stalled ? STALLED : 0) | (draining ? DRAINING : 0) | (full ? FULL : 0)
     const jump = (jumpMs > 0 ? JUMPED_AHEAD : 0) | (jumpMs < 0 ? JUMPED_BACK : 0)
-    const flags = pulse | jump | (store.isFenced ? FENCED : 0)
+    const flags =
+      pulse | jump | (store.isFenced ? FENCED : 0) | (isClockConfirmed === true ? CLOCK_CONFIRMED : 0)
     PACKED.write(writer, { bootId, sequence, acknowledged, wallMs, heard, flags, store })
     if (jump !== 0) writer.u64(Math.abs(jumpMs))
   },
@@ -66,6 +80,7 @@ export const HEARTBEAT: Layout<Heartbeat> = {
       draining: (flags & DRAINING) !== 0,
       full: (flags & FULL) !== 0,
       store: Object.assign(store, { isFenced: (flags & FENCED) !== 0 }),
+      ...((flags & CLOCK_CONFIRMED) !== 0 && { isClockConfirmed: true }),
     }
     const jump = flags & (JUMPED_AHEAD | JUMPED_BACK)
     if (jump !== JUMPED_AHEAD && jump !== JUMPED_BACK) return heartbeat
