@@ -27,6 +27,7 @@ export interface NamedGroup {
 }
 
 const STOP_CHECK_MS = 10_000
+const CONNECTED_CHECK_MS = 2_000
 
 /** Sends two requests, so the result is not an atomic snapshot. */
 export async function readCluster({ api }: ClusterClient): Promise<ClusterOverview> {
@@ -35,6 +36,18 @@ export async function readCluster({ api }: ClusterClient): Promise<ClusterOvervi
     dataOf(api.GET('/v1/brokers')),
   ])
   return { id, name, controller, featureLevel, brokers: items }
+}
+
+/** A client that begins at a broker with a controller, if one of its URLs has one. A broker that is cut off takes all others for dead. */
+export async function atConnectedBroker(cluster: ClusterClient): Promise<ClusterClient> {
+  if (cluster.urls.length === 1) return cluster
+  const asking = cluster.urls.map((url) =>
+    dataOf(cluster.at([url]).with({ tryMs: CONNECTED_CHECK_MS }).api.GET('/v1/cluster')).catch(
+      () => undefined,
+    ),
+  )
+  const at = (await Promise.all(asking)).findIndex((answer) => answer?.controller !== undefined)
+  return at <= 0 ? cluster : cluster.at([cluster.urls[at]!, ...cluster.urls])
 }
 
 /** Describes the cluster for a confirmation message. Works even if the cluster does not respond. */

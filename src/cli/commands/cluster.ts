@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { SCHEDULES_TOPIC } from '../../base/topic.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/internal/tools-api'
-import { readCluster, type ClusterOverview } from '../client/calls.ts'
+import { atConnectedBroker, readCluster, type ClusterOverview } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -28,7 +28,7 @@ export function addCluster(program: Command, output: Output): void {
   const options = () => command.opts<ClientOptions>()
   const show = async (text: (cluster: ClusterOverview) => string) => {
     const { cluster, json } = options()
-    const overview = await readCluster(cluster)
+    const overview = await readCluster(await atConnectedBroker(cluster))
     output.line(json === true ? JSON.stringify(overview) : text(overview))
   }
   command.action(() => show(clusterText))

@@ -6,6 +6,7 @@ import { PROCESS_ID_STEP } from '../../base/ids.ts'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
 import { internalNetwork, listenersOf } from '../../broker/config/network-rules.ts'
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
+import { atConnectedBroker } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
@@ -61,7 +62,8 @@ async function examine(command: Command, flags: ConfigFlags, output: Output): Pr
     }
     report(await examineMachine(config, isNamed ? config.brokerId : undefined, cluster.credentials))
   }
-  report(await examineCluster(cluster.with({ tryMs: PROBE_TIMEOUT_MS }), isUrlNamed))
+  const connected = await atConnectedBroker(cluster.with({ tryMs: PROBE_TIMEOUT_MS }))
+  report(await examineCluster(connected, isUrlNamed))
   if (options.json === true) output.line(JSON.stringify(findings))
   const problems = findings.filter(({ level }) => level === 'problem')
   const warnings = findings.filter(({ level }) => level === 'warning')

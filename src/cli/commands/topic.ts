@@ -75,7 +75,7 @@ export function addTopic(program: Command, output: Output): void {
   withClientOptions(topic.command('set').description('change the settings of a topic').argument('<name>'))
     .argument(
       '<settings...>',
-      'each as name=value, such as retentionBytes=10GiB, retentionMs=null or schema=@order.json',
+      'each as name=value, such as retentionBytes=10GiB, retentionMs=null, partitions=6 or schema=@order.json',
       setting,
     )
     .option('--yes', 'confirm a change that deletes records')
@@ -213,19 +213,20 @@ function archiveCells(partition: Schemas['Partition']): string[] {
 
 async function set(
   name: string,
-  config: Partial<TopicConfig>,
+  { partitions, ...config }: Partial<TopicConfig> & { readonly partitions?: number },
   options: ConfirmedOptions,
   output: Output,
 ): Promise<void> {
   if (options.yes !== true) await checkTopicChange(options.cluster, name, config)
   const params = { path: { topic: name } }
-  const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { config } }))
+  const growth = partitions === undefined ? {} : { partitions }
+  const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { ...growth, config } }))
   noteUnusedSettings(config, topic, output)
   const changed = Object.entries(topic.config).filter(([field]) => field in config)
   output.line(
     options.json === true
       ? JSON.stringify(topic)
-      : `Changed ${name}: ${settingsText(Object.fromEntries(changed))}`,
+      : `Changed ${name}: ${settingsText({ ...growth, ...Object.fromEntries(changed) })}`,
   )
 }
 

@@ -30,6 +30,13 @@ test('synod topic @long', async (t) => {
     assert.equal(await run('topic list --prefix page- --json'), '{"topics":["page-a","page-b","page-c"]}')
   })
 
+  await t.test('adds partitions', async (t) => {
+    const { run } = await scene(t)
+    await run('topic create growing --partitions 1')
+    assert.equal(await run('topic set growing partitions=3'), 'Changed growing: partitions=3')
+    assert.equal(await run('topic create growing'), 'growing already exists with 3 partitions.')
+  })
+
   await t.test('changes settings, with sizes in units, and shows their new values', async (t) => {
     const { name, run } = await scene(t)
     assert.equal(
