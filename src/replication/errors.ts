@@ -18,13 +18,13 @@ export function leaderless(alive: number, replicas: number): SynodError {
       'no-quorum',
       `Only ${alive} of ${replicas} replicas can be reached; ${needed} are needed.`,
       {
-        hint: 'Bring the missing brokers back; nothing was stored, so the request can be sent again.',
+        hint: 'Bring the missing brokers back. This attempt has stored nothing.',
         retryAfterMs: 2_000,
       },
     )
   }
   return new SynodError('no-leader', 'The replicas have not agreed on a leader yet.', {
-    hint: 'Try again in a moment; nothing was stored.',
+    hint: 'Try again in a moment. This attempt has stored nothing.',
     retryAfterMs: 1_000,
   })
 }
@@ -43,7 +43,7 @@ export function replyLost(cause: Error): SynodError {
     'outcome-unknown',
     'The connection to the leader was lost, so the request may or may not have succeeded.',
     {
-      hint: 'Send it again with the same Idempotency-Key: it then takes effect only once.',
+      hint: 'If it had an Idempotency-Key, send it again with that key. Without one, a retry may take effect twice.',
       cause,
     },
   )

@@ -72,7 +72,8 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   }
   const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
   const common = [caller, input]
-  if (isChange(route) || REPLACING_METHODS.includes(route.method)) common.push(unlessAbandoned)
+  if (isChange(route) || route.isReplacing === true || REPLACING_METHODS.includes(route.method))
+    common.push(unlessAbandoned)
   if (isChange(route)) common.push(audit(route))
   if ('handler' in endpoint)
     return [...common, validation(endpoint), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
@@ -81,6 +82,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
 
 const unlessAbandoned: MiddlewareHandler<Env> = async ({ env }, next) => {
   await env.rejectIfAbandoned()
+  env.meter.requireAwaited(() => env.checkAwaited())
   await next()
 }
 

@@ -1,7 +1,7 @@
 import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { AUDIT_TOPIC, type Topic, type TopicChange, type TopicSpec } from '../../base/topic.ts'
-import { authorOf, type Author } from '../../services/access/principal.ts'
+import type { Author } from '../../services/access/principal.ts'
 import { auditError, auditSuccess, checkRecordable, isDenial } from './audit.ts'
 import type { Caller, Need } from './caller.ts'
 import { changeTopic, checkName } from './topics.ts'
@@ -130,9 +130,9 @@ export class AdminRequest {
       checkRecordable(fields)
       subject.changes = new Map(Object.entries(fields).filter(([, value]) => value !== undefined))
     }
-    if (this.#isDryRun) return work(authorOf(caller.principal), note)
+    if (this.#isDryRun) return work(caller.author, note)
     try {
-      const result = await work(authorOf(caller.principal), note)
+      const result = await work(caller.author, note)
       this.#hasChanged = true
       auditSuccess(caller, subject)
       return result

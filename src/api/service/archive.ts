@@ -1,7 +1,6 @@
 // The archive's files and its state, as callers may see and change them.
 import { SynodError } from '../../base/errors.ts'
 import type { Topic } from '../../base/topic.ts'
-import { authorOf } from '../../services/access/principal.ts'
 import { noArchiveTarget, type ArchiveFile, type RepairedFile } from '../../services/log/port/archive.ts'
 import type { ClusterArchive } from '../../services/metadata/port/archive.ts'
 import type { Caller } from './caller.ts'
@@ -108,8 +107,8 @@ export function describeArchive({ service, meter, ports }: Caller): Promise<Clus
   return service.queues.statistics.run(meter.holder, () => ports.archive.describe())
 }
 
-export async function changeDeletionPause({ ports, principal }: Caller, arePaused: boolean): Promise<void> {
-  await ports.archive.setDeletionsPaused(arePaused, authorOf(principal))
+export async function changeDeletionPause({ ports, author }: Caller, arePaused: boolean): Promise<void> {
+  await ports.archive.setDeletionsPaused(arePaused, author)
   // Each leader of a partition deletes files, so a pause holds only once the brokers know it.
   await ports.topics.propagate()
 }

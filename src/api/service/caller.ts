@@ -5,8 +5,10 @@ import { SYSTEM_CLOCK, yieldTurn } from '../../base/time/clock.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
 import {
   ANONYMOUS,
+  authorOf,
   isUnauthenticated,
   UNKNOWN_CALLER,
+  type Author,
   type Principal,
 } from '../../services/access/principal.ts'
 import {
@@ -123,6 +125,11 @@ export class Caller implements Arrival {
   /** The caller's rights as of the latest check. */
   get principal(): Principal {
     return this.#principal
+  }
+
+  /** The caller as the author of a change of the metadata. */
+  get author(): Author {
+    return { ...authorOf(this.#principal), checkAwaited: () => this.checkAwaited() }
   }
 
   /** The host by which the client addressed this broker; undefined if missing or malformed. Validated lazily, as few requests need it. */
@@ -281,10 +288,15 @@ export class Caller implements Arrival {
     // Node reads the end of a connection in the poll phase after that of its last data, and the first turn ends before that phase.
     await yieldTurn(SYSTEM_CLOCK)
     await yieldTurn(SYSTEM_CLOCK)
+    this.checkAwaited()
+  }
+
+  /** The check of `rejectIfAbandoned`, for a change that has waited at this broker. */
+  checkAwaited(): void {
     if (!this.account.hasInputEnded) return
     throw new SynodError(
       'malformed-request',
-      'The client closed its connection before the change began, so nothing was changed.',
+      'The client has closed its connection, so the broker dropped the change.',
       {
         hint: 'Keep both directions of the connection open until the response has arrived.',
       },

@@ -2,6 +2,8 @@ import { SynodError } from '../../base/errors.ts'
 import type { Timers } from '../../base/time/clock.ts'
 import { PauseDetector } from '../../base/time/pause-detector.ts'
 import type { Topic } from '../../base/topic.ts'
+import { UnknownCredentials } from '../../services/access/principal.ts'
+import { Refusal } from '../../services/access/requirements.ts'
 import type { Ports } from './ports.ts'
 
 /** A shorter loss of the links moves no client. */
@@ -38,6 +40,17 @@ export class Isolation {
     for (const partition of partitions)
       if (this.#ports.cluster.reachesMajority(topic.partitions[partition]?.replicas ?? [])) return false
     return true
+  }
+
+  /** The error to send for `error`. Clients take a denial as final, but a broker that is cut off may have missed a new key or grant. */
+  qualify(error: unknown): unknown {
+    const mayBeStale =
+      error instanceof UnknownCredentials || (error instanceof Refusal && error.code === 'forbidden')
+    if (!mayBeStale || !this.isCutOff) return error
+    const detail =
+      'This broker knows no such credentials or grants, but it reaches no majority of the cluster.'
+    const hint = 'If they are new, use another broker. Otherwise the request is not allowed.'
+    return new SynodError('no-quorum', detail, { hint, retryAfterMs: 500, cause: error })
   }
 
   /** Calls back about once per second while this broker is cut off. Returns the function that stops this. */

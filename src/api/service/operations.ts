@@ -1,6 +1,5 @@
 // Starting erasures and looking up long-running operations. Both need more than the basic access check of their HTTP routes.
 import { afterChange } from '../../base/errors.ts'
-import { authorOf } from '../../services/access/principal.ts'
 import { authorize, permits } from '../../services/access/requirements.ts'
 import { requireWhole } from '../../services/log/port/copy.ts'
 import type { Caller } from './caller.ts'
@@ -15,7 +14,7 @@ export async function startErasure(caller: Caller, name: string, keys: readonly 
   // The schedules are cancelled first, so that the erasure also covers a record that one of them appends meanwhile.
   return afterChange('Schedules with these keys may have been cancelled', async () => {
     const scheduleLogs = await schedules.erase(topics.known(name), keys, caller.meter.holder)
-    return operations.erase(name, keys, authorOf(caller.principal), scheduleLogs)
+    return operations.erase(name, keys, caller.author, scheduleLogs)
   })
 }
 

@@ -2,7 +2,7 @@
 import { invalidField, afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { waitAtMost } from '../../base/time/clock.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
-import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
+import { ANONYMOUS } from '../../services/access/principal.ts'
 import { missingGrants, permits } from '../../services/access/requirements.ts'
 import { whyCopyingStopped, type OwnedDeadLetters } from '../../services/groups/port/groups.ts'
 import type { OwnedSchedules } from '../../services/schedules/port/schedules.ts'
@@ -118,7 +118,7 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
       'Give it these grants, or choose another API key. Nothing was transferred.',
     )
   caller.authorizeAgain({ rule: 'admin' })
-  if (work.webhooks.length > 0) await webhooks.transfer(group, owner, authorOf(caller.principal))
+  if (work.webhooks.length > 0) await webhooks.transfer(group, owner, caller.author)
   await afterChange('Some of the work may have been transferred', async () => {
     if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
     for (const { topic, group: name, id, revision, target } of work.deadLetters) {

@@ -236,7 +236,7 @@ export async function putTopic(
   if (condition === undefined)
     try {
       await checkNewSchema(caller, spec.config)
-      const result = await caller.ports.topics.create(name, spec, authorOf(caller.principal))
+      const result = await caller.ports.topics.create(name, spec, caller.author)
       if (onlyCreates && !result.created) throw alreadyExists('topic', name)
       return result
     } catch (error) {
@@ -289,7 +289,7 @@ export async function changeTopic(
   { condition, found, isDryRun = false, isOneOfMany = false }: ChangeOptions,
 ): Promise<Topic> {
   const { topics, groups } = caller.ports
-  const by = authorOf(caller.principal)
+  const by = caller.author
   const alter = async (change: TopicChange, meant: TopicCondition | undefined): Promise<Topic> => {
     await checkNewSchema(caller, change.config)
     const run = () =>
@@ -331,7 +331,7 @@ export async function beginTerm(
   name: string,
   inherited?: readonly TopicTerm[],
 ): Promise<Topic> {
-  const { ports, principal } = caller
+  const { ports } = caller
   rejectInternalTopic(name)
   // Require `operate`: a new term fails every running backup that includes the topic, so a tenant could block the backups of others.
   if (inherited === undefined) caller.authorize({ rule: 'operate' })
@@ -339,7 +339,7 @@ export async function beginTerm(
   const ends: number[] = []
   for (const { partition } of found.partitions)
     ends.push(await caller.log.resolve(found, partition, { kind: 'end' }, { consistency: 'linearizable' }))
-  const by = authorOf(principal)
+  const by = caller.author
   const topic = await (inherited === undefined
     ? ports.topics.openTerm(found, ends, by)
     : ports.topics.inheritTerms(found, inherited, ends, by))

@@ -8,8 +8,10 @@ export interface Holder {
   readonly caller: string
   /** Administrators have reserved capacity in each pool. */
   readonly isAdmin: boolean
-  /** Charges the caller's rate limit for bytes that come from the archive. Unlike the other fields, it does not travel to other brokers. */
+  /** Charges the caller's rate limit for bytes that come from the archive. Functions do not travel to other brokers. */
   readonly payForDownload?: (bytes: number) => void
+  /** Set for a change that could undo a later one. Throws if the client has given it up (docs/internals/late-requests.md). */
+  readonly checkAwaited?: (() => void) | undefined
 }
 
 /** The holder for an unauthenticated caller, of which only the address is known. */

@@ -173,6 +173,6 @@ export function entryTooLarge(byteLength: number): SynodError {
 
 export function outcomeUnknown(detail: string): SynodError {
   return new SynodError('outcome-unknown', detail, {
-    hint: 'Send it again with the same Idempotency-Key: it is then stored once.',
+    hint: 'If it had an Idempotency-Key, send it again with that key. Without one, a retry may be stored twice.',
   })
 }

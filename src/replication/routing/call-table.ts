@@ -163,6 +163,7 @@ export class CallTable {
       broker,
       () => this.at(broker, this.#readClock, null, context),
       (startByMs, spentMs) => {
+        context.checkAwaited?.()
         const timeoutMs = Math.floor(context.timeoutMs - spentMs)
         if (timeoutMs <= 0) throw new PeerUnreachable(`Broker ${broker} responded too late.`)
         return this.#send(this.routes.to(broker), this.#encode(call, request, context, startByMs), {

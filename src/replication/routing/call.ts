@@ -30,7 +30,10 @@ export interface CallDefinition<Request, Reply> extends Pick<
   readonly effect: CallEffect | ((request: Request) => CallEffect)
 }
 
-/** Marks a call whose late arrival could undo a later change. It never starts after its sender has given it up (start-deadlines.ts). */
+/**
+ * Marks a call whose late arrival could undo a later change. It never starts after its sender has given it up (start-deadlines.ts),
+ * and is not sent after its client has.
+ */
 export function withStartDeadline<Request, Reply>(
   call: Call<Request, Reply>,
   hasStartDeadline = (request: Request) => call.effect(request) !== 'read-only',
@@ -40,7 +43,7 @@ export function withStartDeadline<Request, Reply>(
 
 export type CallEffect = 'read-only' | 'idempotent' | 'not-idempotent'
 
-export interface CallContext {
+export interface CallContext extends Pick<Holder, 'checkAwaited'> {
   readonly group: GroupId
   readonly timeoutMs: number
   /** Read `signal` only if the call needs it: the transport creates it on first use, together with a timer. */

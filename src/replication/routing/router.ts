@@ -22,7 +22,7 @@ export interface RoutedGroup {
 }
 
 /** The caller on whose behalf a call is made. */
-export interface CallSource {
+export interface CallSource extends Pick<Holder, 'checkAwaited'> {
   readonly holder?: Holder | undefined
   /** Cancels the call, even if it runs at another broker. Only for calls without effect. */
   readonly signal?: AbortSignal | undefined
@@ -177,7 +177,7 @@ export class Router {
     caller: CallSource = {},
   ): Promise<Reply> {
     const { group } = routed
-    const { signal } = caller
+    const { signal, checkAwaited = caller.holder?.checkAwaited } = caller
     let startedMs = this.#clock.nowMs()
     const search = this.#beginSearch(
       routed,
@@ -197,6 +197,7 @@ export class Router {
         // This broker may have been paused while the call waited, and the caller has given up by now.
         if (attemptMs < -HOP_MS) throw this.#finalError(search)
         try {
+          if (checkAwaited !== undefined && call.hasStartDeadline?.(request) === true) checkAwaited()
           return await (route.to === this.#self
             ? call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
             : this.#forward(route, call, request, search, attemptMs, caller))
@@ -249,11 +250,17 @@ export class Router {
     request: Request,
     { routed: { group }, effect }: Search,
     timeoutMs: number,
-    { holder, signal }: CallSource,
+    { holder, signal, checkAwaited = holder?.checkAwaited }: CallSource,
   ): Promise<Reply> {
     const routeAbort = effect === 'not-idempotent' ? undefined : this.#abortOf(route)
     const send = (abort: { readonly signal: AbortSignal } | undefined) =>
-      this.calls.at(route.to, call, request, { group, timeoutMs: timeoutMs + HOP_MS, abort, holder })
+      this.calls.at(route.to, call, request, {
+        group,
+        timeoutMs: timeoutMs + HOP_MS,
+        abort,
+        holder,
+        checkAwaited,
+      })
     const reply = await (signal === undefined
       ? send(routeAbort)
       : withAbort(new AbortController(), [signal, routeAbort?.signal], (either) => send({ signal: either })))

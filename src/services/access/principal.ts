@@ -98,7 +98,7 @@ export function groupOf({ id, issuer }: Principal): string {
 }
 
 /** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */
-export interface Author {
+export interface Author extends Pick<Holder, 'checkAwaited'> {
   readonly principal: string
   readonly keyId?: string | undefined
   readonly issuer?: Principal['issuer'] | undefined

@@ -88,7 +88,7 @@ function defineCalls(shards: ShardRouter) {
 
 /**
  * Creates, inspects and changes groups. A change first looks up the group's id, so that a delayed request cannot reach
- * a newer group with the same name.
+ * a newer group with the same name. Its client must still wait after that lookup.
  */
 export class Administration {
   readonly #shards: ShardRouter
@@ -188,6 +188,7 @@ export class Administration {
     await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)
     for (let attempt = 0; attempt < ALTER_ATTEMPTS_MAX; attempt++) {
       const { id, revision } = await this.#mustFind(ref)
+      ref.holder?.checkAwaited?.()
       const target = { group: id, request: this.#host.newId(), ifRevision: ifRevision ?? revision }
       try {
         return await this.#shards.call(ref, this.#calls.alter, { ...change, kind: 'alter', ...target })
@@ -200,6 +201,7 @@ export class Administration {
 
   async delete(ref: GroupRef, ifRevision: number | undefined): Promise<void> {
     const { id } = await this.#mustFind(ref)
+    ref.holder?.checkAwaited?.()
     await this.#shards.call(ref, this.#calls.delete, { kind: 'delete', group: id, ifRevision })
   }
 

@@ -24,7 +24,7 @@ import type { Registry } from '../../replication/hosting/registry.ts'
 import { encodeBatch } from './records/record-batch.ts'
 import { encodeSent } from './records/packing.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
-import type { Call } from '../../replication/routing/call.ts'
+import { withStartDeadline, type Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
 import type { AppendCompressor } from './append-compressor.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
@@ -110,7 +110,9 @@ export class PartitionLog implements Log {
       batch = await this.#compressor.compress(batch, { topic, holder })
     const timeoutMs = this.#produceTimeoutMs
     const other = callOf?.(batch, timeoutMs)
-    const call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append
+    let call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append
+    // A late write of a key's value could undo a later one. With idempotency, the client's retry makes it a duplicate instead.
+    if (holder?.checkAwaited !== undefined && idempotency === undefined) call = withStartDeadline(call)
     const request = other?.[1] ?? {
       batch,
       acks,

@@ -4,6 +4,7 @@ import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Router } from '../../replication/routing/router.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { BrokerInfo } from '../../base/topic.ts'
+import type { Author } from '../access/principal.ts'
 import type { Controller, ControllerRequest, ControllerResponse } from './controller.ts'
 import { definitionFor } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
@@ -112,7 +113,8 @@ export class ControllerCalls {
 
   #ask(request: ControllerRequest): Promise<ControllerResponse> {
     const routed = { group: CONTROLLER_GROUP, replicas: this.#group.voters }
-    return this.#router.atLeader(routed, this.#request, request, CONTROLLER_TIMEOUT_MS)
+    const checkAwaited = 'by' in request ? (request.by as Author | undefined)?.checkAwaited : undefined
+    return this.#router.atLeader(routed, this.#request, request, CONTROLLER_TIMEOUT_MS, { checkAwaited })
   }
 }
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import { brokerId } from '../../../src/base/ids.ts'
+import { generateKey } from '../../../src/services/access/keys.ts'
+import { runSynod } from '../../cli/run-synod.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { test } from '../../support/runner/tiers.ts'
@@ -91,8 +93,43 @@ test('a broker without its peers sends waiting clients away, and serves what it 
     assert.deepEqual(late.offsets('s'), [0])
   })
 
+  await t.test('a reader that polls with a cursor gets an error in place of an empty page', async () => {
+    const { body } = await call(url, '/v1/topics/t/records?from=earliest')
+    assert.equal((await call(url, `/v1/topics/t/records?from=cursor:${String(body['cursor'])}`)).status, 503)
+  })
+
+  await t.test('the commands that diagnose a cluster prefer a broker with a controller', async (each) => {
+    const connected = await startKafkaCluster(each)
+    for (const command of ['cluster', 'doctor']) {
+      const { out } = await runSynod([command, '--url', `${url},${connected.url}`])
+      assert.ok(out.includes(connected.ports.cluster.clusterId), out)
+    }
+  })
+
   await t.test('a partition that has its majority here goes on', async () => {
     assert.equal((await produce(url, 'alone', 'a')).status, 201)
     await unaffected.next('records')
   })
+})
+
+test('a broker without its peers does not finally deny a key or a grant that may be new @long', async (t) => {
+  const cluster = await startKafkaCluster(t, 3)
+  const { url, ports } = cluster
+  const spec = { name: 'ops', grants: ['admin'], limits: {} } as const
+  await ports.access.createApiKey(spec, BY_OPERATOR)
+  const reader = await ports.access.createApiKey({ ...spec, name: 'reader', grants: ['read:t'] }, BY_OPERATOR)
+  const unknown = generateKey().text
+  const statuses = async () => {
+    const senders = [unknown, reader.text].map((key) => ({ authorization: `Bearer ${key}` }))
+    const responses = await Promise.all([...senders, {}].map((headers) => produce(url, 't', 'a', headers)))
+    return responses.map(({ status }) => status)
+  }
+  assert.deepEqual(await statuses(), [401, 403, 401])
+
+  for (const broker of cluster.brokers.slice(1)) await broker.stop()
+  await within(30_000, async () => assert.deepEqual(await statuses(), [503, 503, 401]))
+  const client = await cluster.connect()
+  await client.call('SaslHandshake', { mechanism: 'PLAIN' })
+  // A Kafka client retries after a closed connection, but not after an error of SASL.
+  await assert.rejects(client.call('SaslAuthenticate', { authBytes: Buffer.from(`\0x\0${unknown}`) }))
 })

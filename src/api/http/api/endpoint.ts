@@ -38,6 +38,8 @@ export type Route = RouteConfig & {
   readonly access: AccessRule
   /** Records this operation in the audit log, even though operations with its `access` rule normally are not. */
   readonly isAudited?: true
+  /** Marks a routine POST that acts on whatever has its name. Like a PUT, it is dropped if its client has given it up. */
+  readonly isReplacing?: true
   readonly summary: string
   readonly description: string
   /** The errors of this operation, besides those that any request can cause. Tests fail on any other. */

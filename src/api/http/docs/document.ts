@@ -81,7 +81,13 @@ function registerFrames(app: OpenAPIHono): void {
 }
 
 /** Converts a route to an OpenAPI operation: `problems` becomes `x-problems`, and `access` a sentence or a security requirement. */
-function operationOf({ access, isAudited: _isAudited, problems = [], ...route }: Route): RouteConfig {
+function operationOf({
+  access,
+  isAudited: _isAudited,
+  isReplacing: _isReplacing,
+  problems = [],
+  ...route
+}: Route): RouteConfig {
   const codes = [...new Set(problems)].filter((code) => !COMMON_CODES.includes(code))
   const operation = {
     ...route,

@@ -3,7 +3,6 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../../base/errors.ts'
 import { IMPACTS, type BrokerStatus } from '../../../base/status.ts'
 import { hostAndPort } from '../../../base/topic.ts'
-import { authorOf } from '../../../services/access/principal.ts'
 import type { BrokerStats } from '../../../services/insight/port/statistics.ts'
 import { checkBrokerStop, seesBrokerDetails } from '../../service/statistics.ts'
 import { brokerSchema, operationJson } from '../api/cluster-schemas.ts'
@@ -172,7 +171,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
       const isForced = c.req.valid('query').force === 'true'
-      const operation = await c.env.direct.operations.remove(broker, isForced, authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.remove(broker, isForced, c.env.author)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -193,7 +192,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
-      const operation = await c.env.direct.operations.drain(broker, authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.drain(broker, c.env.author)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -211,10 +210,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'reassignment-in-progress', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.direct.operations.activate(
-        namedBroker(c.req.valid('param').broker),
-        authorOf(c.env.principal),
-      )
+      await c.env.direct.operations.activate(namedBroker(c.req.valid('param').broker), c.env.author)
       return c.body(null, 204)
     },
   }),

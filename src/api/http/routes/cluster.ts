@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 
 import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../../base/ids.ts'
 import type { BrokerHealth } from '../../../base/observability/health.ts'
-import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { brokerIdSchema, count } from '../api/schemas.ts'
@@ -135,7 +134,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       problems: [...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.direct.operations.renameCluster(c.req.valid('json').name, authorOf(c.env.principal))
+      await c.env.direct.operations.renameCluster(c.req.valid('json').name, c.env.author)
       return c.json(clusterJson(c.env), 200)
     },
   }),
@@ -186,7 +185,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.direct.operations.finishUpgrade(authorOf(c.env.principal))
+      await c.env.direct.operations.finishUpgrade(c.env.author)
       return c.body(null, 204)
     },
   }),

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 
 import { invalidField, SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
-import { authorOf } from '../../../services/access/principal.ts'
 import { ERASED_KEYS_MAX, recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
 import { findOperation, startErasure } from '../../service/operations.ts'
 import { operationJson, operationSchema } from '../api/cluster-schemas.ts'
@@ -153,7 +152,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       const { operations } = c.env.direct
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       const target = c.req.valid('json').brokers.map((id) => namedBroker(id, 'not-enough-brokers'))
-      const operation = await operations.moveReplicas(topic, partition, target, authorOf(c.env.principal))
+      const operation = await operations.moveReplicas(topic, partition, target, c.env.author)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -174,7 +173,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic, partition } = c.req.valid('param')
-      await c.env.direct.topics.resetPartition(topic, partition, authorOf(c.env.principal))
+      await c.env.direct.topics.resetPartition(topic, partition, c.env.author)
       return c.body(null, 204)
     },
   }),
@@ -279,10 +278,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'operation-ended', ...UNREACHABLE],
     },
     handle: async (c) => {
-      const operation = await c.env.direct.operations.cancel(
-        c.req.valid('param').operation,
-        authorOf(c.env.principal),
-      )
+      const operation = await c.env.direct.operations.cancel(c.req.valid('param').operation, c.env.author)
       return c.json(operationJson(operation), 200)
     },
   }),
@@ -319,7 +315,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      const operation = await c.env.direct.operations.rebalance(authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.rebalance(c.env.author)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),

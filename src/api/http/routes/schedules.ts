@@ -320,6 +320,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'runSchedule',
       tags: ['schedules'],
       access: 'produce-keys',
+      isReplacing: true,
       summary: 'Make a schedule due now',
       description: 'Its record is appended at once. A recurring schedule then continues with its next turn.',
       request: { params: scheduleParams },

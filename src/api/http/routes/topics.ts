@@ -4,7 +4,6 @@ import { timeText } from '../../../base/time/timestamp.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { TERM_ID, TERMS_MAX, allTerms } from '../../../base/terms.ts'
-import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import {
   conditionalHeaders,
@@ -301,8 +300,10 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
-      const condition = await conditionOf(c.env, name, c.req.header('if-match'))
-      await c.env.direct.topics.delete(name, condition, authorOf(c.env.principal))
+      // Name the topic's id even without If-Match, or a deletion that is delayed could hit a newer topic.
+      const { id } = await findTopic(c.env, name, { linearizable: true })
+      const ifRevision = requiredRevision('topic', id, c.req.header('if-match'))
+      await c.env.direct.topics.delete(name, { topicId: id, ifRevision }, c.env.author)
       return c.body(null, 204)
     },
   }),

@@ -47,12 +47,12 @@ function withResourceMetadata(problem: Problem, context: RequestContext): Proble
 
 /** Converts an error to a problem document, and counts it. Unexpected errors are logged, because the document omits their details. */
 export function describeError(
-  { options, requestId, path }: RequestContext,
+  { options, requestId, path, service }: RequestContext,
   error: unknown,
   isIdempotent = false,
 ): Problem {
   if (!(error instanceof SynodError)) options.log.error({ error, requestId, path }, 'A request failed')
-  const problem = toProblem(error, requestId, path, isIdempotent)
+  const problem = toProblem(service.isolation.qualify(error), requestId, path, isIdempotent)
   options.traffic.failed(problem.code)
   return problem
 }

@@ -40,11 +40,12 @@ export class RunningCall implements KafkaCall {
   ): KafkaFailure => {
     if (subject?.changes !== undefined || this.#errorCount++ < REPORTED_ERRORS_MAX)
       this.#report(error, subject)
+    const { isolation } = this.caller.service
+    const sent = isolation.qualify(error)
     // A client repeats a request that any broker can serve over the connection that it has. For a partition, Metadata moves it.
     const needsNewConnection = scope !== 'partition' || this.options.isOnlyAddress
-    if (needsNewConnection && isLeaderless(error) && this.caller.service.isolation.isCutOff)
-      this.connection.closeAfterResponse()
-    return kafkaFailureOf(error, scope)
+    if (needsNewConnection && isLeaderless(sent) && isolation.isCutOff) this.connection.closeAfterResponse()
+    return kafkaFailureOf(sent, scope)
   }
 
   #report(error: unknown, subject: AuditSubject | undefined): void {

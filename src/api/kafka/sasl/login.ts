@@ -29,7 +29,7 @@ class Login {
     } catch (error) {
       await chargeFailure(call.caller, error)
       // Disconnect unless the credentials were rejected. Clients retry after a disconnect, but give up permanently after a SASL error.
-      if (!isDenial(error)) call.connection.close()
+      if (!isDenial(call.caller.service.isolation.qualify(error))) call.connection.close()
       throw error
     }
   }

@@ -7,7 +7,7 @@ import {
 } from '../../../services/groups/port/kafka.ts'
 import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
-import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, refForChange, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 
 /** Lists the Kafka groups that the caller may see. `includes` chooses the shards to query, given the brokers that replicate each. */
@@ -36,7 +36,7 @@ export async function removeKafkaGroup(caller: Caller, name: string): ReturnType
   const { groups } = found
   authorizeGroupChange(caller, name, groups)
   const ids = groups.map(({ id }) => id)
-  const result = await caller.ports.kafkaGroups.delete(kafkaGroupRef(caller, name), ids)
+  const result = await caller.ports.kafkaGroups.delete(refForChange(caller, name), ids)
   if (!isKafkaRejection(result))
     for (const { topic } of groups) auditSuccess(caller, groupChange('deleteGroup', topic, name))
   return result

@@ -14,7 +14,7 @@ import type { Caller } from '../caller.ts'
 import { retryFor } from '../log-reads.ts'
 import { findTopic } from '../topics.ts'
 import { authorizeGroupChange, findKafkaGroup } from './kafka-admin.ts'
-import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, refForChange, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
@@ -66,7 +66,7 @@ export async function seekShareQueue(
 ): Promise<void> {
   const { groups, kafkaConsumers } = caller.ports
   caller.authorize({ rule: 'manage', topic: topic.name })
-  const ref = { ...kafkaGroupRef(caller, name), topic }
+  const ref = { ...refForChange(caller, name), topic }
   await authorizeOutflow(caller, ref)
   if ((await groups.find(ref))?.mode === 'queue') {
     await groups.alter(ref, { seek }, undefined)
@@ -87,7 +87,7 @@ export async function seekShareQueue(
 export async function deleteShareQueue(caller: Caller, name: string, topic: Topic): Promise<boolean> {
   const { groups } = caller.ports
   caller.authorize({ rule: 'manage', topic: topic.name })
-  const ref = { ...kafkaGroupRef(caller, name), topic }
+  const ref = { ...refForChange(caller, name), topic }
   const found = await groups.find(ref)
   if (found?.mode !== 'queue') return false
   await groups.delete({ ...ref, id: found.id }, undefined)
@@ -117,7 +117,7 @@ export async function changeKafkaSettings(
   for (const { topic } of groups)
     await authorizeOutflow(caller, { ...kafkaGroupRef(caller, name), topic: await findTopic(caller, topic) })
   if (isDryRun) return
-  const ref = kafkaGroupRef(caller, name)
+  const ref = refForChange(caller, name)
   await ports.kafkaConsumers.configure(ref, changes)
   const path = `kafka/groups/${encodeURIComponent(name)}`
   auditSuccess(caller, { operationId: 'updateGroup', path, changes: new Map(Object.entries(changes)) })

@@ -29,6 +29,12 @@ export function kafkaGroupRef(caller: Caller, name: string): KafkaGroupRef {
   return { name, holder: caller.meter.holder }
 }
 
+/** Like `kafkaGroupRef`, for a change that could undo a later one. It is dropped if the client closes its connection while it waits. */
+export function refForChange(caller: Caller, name: string): KafkaGroupRef {
+  const holder = { ...caller.meter.holder, checkAwaited: () => caller.checkAwaited() }
+  return { ...kafkaGroupRef(caller, name), holder }
+}
+
 /** The fields of a request that may create a group. */
 export function creationBy({ options, meter }: Caller) {
   return { mayCreate: options.autoCreateGroups, creator: crc32(turnOf(meter.holder)) }

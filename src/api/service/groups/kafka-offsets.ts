@@ -10,7 +10,7 @@ import {
 import { auditSuccess, isDenial, type AuditSubject } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
-import { creationBy, kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
+import { creationBy, kafkaGroupRef, refForChange, chargeGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
@@ -53,7 +53,7 @@ export async function commitKafkaOffsets(
 ): ReturnType<KafkaGroups['commit']> {
   const { topics } = commit
   for (const { topic } of topics) caller.authorize({ rule: NEEDS.commit, topic: topic.name, group })
-  const ref = kafkaGroupRef(caller, group)
+  const ref = refForChange(caller, group)
   for (const { topic } of topics) await authorizeOutflow(caller, { ...ref, topic })
   const stored = { ...commit, topics: topics.map(({ topic, offsets }) => [topic.name, offsets]) }
   if (chargeGroupData(caller, stored) > KAFKA_GROUP_LIMITS.groupBytes)
@@ -97,7 +97,7 @@ export async function deleteKafkaOffsets(
   // Require `join` if no topic is named, because even that response reveals whether the group exists.
   if (topics.length === 0) caller.authorize({ rule: 'join', group })
   for (const { topic } of topics) caller.authorize({ rule: NEEDS.delete, topic: topic.name, group })
-  const ref = kafkaGroupRef(caller, group)
+  const ref = refForChange(caller, group)
   for (const { topic } of topics) await authorizeOutflow(caller, { ...ref, topic })
   const result = await caller.ports.kafkaGroups.deleteOffsets(
     ref,

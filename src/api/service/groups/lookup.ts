@@ -122,6 +122,8 @@ export async function createOnFirstUse(
   }
   await authorizeOutflow(caller, ref)
   const starts = await resolvePositions(caller, topic, from)
+  // A late request must not bring back a group that was deleted after it was sent.
+  await caller.rejectIfAbandoned()
   caller.authorize(consumeNeed({ topic: topic.name, group: name }))
   const create = () => caller.ports.groups.create(ref, { mode, selection, config, starts })
   return (await auditFirstUse(caller, { operationId: 'createGroup', path, fields: { mode, from } }, create))

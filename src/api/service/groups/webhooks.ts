@@ -1,7 +1,6 @@
 // The rules for webhooks. A webhook is a definition and a consumer group, and these functions keep the two together.
 import { sh } from '../../../base/codec/shell-word.ts'
 import { afterChange, hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
-import { authorOf } from '../../../services/access/principal.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
@@ -55,7 +54,7 @@ export async function putWebhook(
   const { ports, principal } = caller
   const { from, selection, config, ...receiver } = change
   const owner = ports.access.ownerOf(principal)
-  const [spec, by, group] = [{ ...receiver, owner }, authorOf(principal), groupRefOf(caller, ref)]
+  const [spec, by, group] = [{ ...receiver, owner }, caller.author, groupRefOf(caller, ref)]
   await ports.webhooks.check(ref, spec, by)
   const existing = await ports.groups.find(group)
   const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from ?? 'latest'))
@@ -75,11 +74,11 @@ export async function putWebhook(
 
 /** Resolves with the new secret, once the other brokers know it. */
 export async function rotateWebhookSecret(
-  { ports, principal }: Caller,
+  { ports, author }: Caller,
   ref: WebhookRef,
   rotation: Parameters<Webhooks['rotate']>[1],
 ): Promise<string> {
-  const secret = await ports.webhooks.rotate(ref, rotation, authorOf(principal))
+  const secret = await ports.webhooks.rotate(ref, rotation, author)
   await ports.topics.propagate()
   return secret
 }
@@ -90,7 +89,7 @@ export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<vo
   webhooks.get(ref)
   await groups.delete(groupRefOf(caller, ref), undefined).catch(unlessGroupDeleted)
   await afterChange("The webhook's group is deleted", async () => {
-    await webhooks.delete(ref, authorOf(caller.principal))
+    await webhooks.delete(ref, caller.author)
     await topics.propagate()
   })
 }

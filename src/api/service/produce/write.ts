@@ -81,8 +81,16 @@ export class ProduceRequest implements GrowingWrite {
 
   /** Appends the planned records. Resolves with one outcome per partition, in the order of `plan.parts`. */
   append(plan: AppendPlan): Promise<readonly PartOutcome[]> {
-    this.#caller.meter.payPartitions(plan.parts[0]!.conditions?.length ?? plan.parts.length)
-    return appendParts(this.#caller, plan)
+    const caller = this.#caller
+    caller.meter.payPartitions(plan.parts[0]!.conditions?.length ?? plan.parts.length)
+    if (plan.options.idempotency?.kind !== 'key') return appendParts(caller, plan)
+    // A topic that has grown or was created again does not recognize a late copy by its key. So check once after each change of the topics.
+    const changeCount = caller.ports.topics.changeCount()
+    if (caller.account.openAtChange === changeCount) return appendParts(caller, plan)
+    return caller.rejectIfAbandoned().then(() => {
+      caller.account.openAtChange = changeCount
+      return appendParts(caller, plan)
+    })
   }
 
   end(): void {

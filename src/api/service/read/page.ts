@@ -246,12 +246,12 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     const cursor = cursorAt(topic, { isWholeTopic, positions, firstPartition })
     const end = this.endAt(positions)
     // An empty page would make the client poll here again, while only the other brokers get new records.
-    const hasWaitedInVain =
-      this.#request.waitMs > 0 &&
+    const pollsInVain =
+      (this.#request.waitMs > 0 || this.#target.cursor !== undefined) &&
       this.items.length === 0 &&
       end === undefined &&
       (upToDate || selection === undefined)
-    if (hasWaitedInVain && this.#caller.service.isolation.isCutOffFrom(topic, positions.keys()))
+    if (pollsInVain && this.#caller.service.isolation.isCutOffFrom(topic, positions.keys()))
       throw brokerCutOff()
     const named = this.#end?.named
     const until = named && fixedUntil(topic, isWholeTopic, named)

@@ -22,6 +22,8 @@ const sharers = new WeakMap<
 export class ConnectionAccount {
   /** Ends the connection when a full pool evicts it. A WebSocket replaces this callback, to send a close code first. */
   onEvicted: (error: SynodError) => void
+  /** The `changeCount` of the topics at which the client was last seen to keep this connection open. */
+  openAtChange = -1
   readonly #socket: Socket
   readonly #pools: Pools
   /** The connection's slot in its listener's pool. */

@@ -31,6 +31,7 @@ const UNITS: Readonly<Record<LocalLimit, string>> = {
 export class Meter {
   #principal: Principal
   #holder: Holder | undefined
+  #checkAwaited: Holder['checkAwaited']
   readonly #usage: UsageTable
   readonly #address: string
   #stream: { readonly callerId: string; holdCount: number } | undefined
@@ -67,8 +68,15 @@ export class Meter {
     return (this.#holder ??= this.#newHolder())
   }
 
+  /** Gives `holder` this check from now on. */
+  requireAwaited(check: () => void): void {
+    this.#checkAwaited = check
+    this.#holder = undefined
+  }
+
   #newHolder(): Holder {
-    const holder = holderOf(this.#principal, this.#address)
+    let holder = holderOf(this.#principal, this.#address)
+    if (this.#checkAwaited !== undefined) holder = { ...holder, checkAwaited: this.#checkAwaited }
     if (this.#principal.limits.readBytesPerSecond === undefined) return holder
     return { ...holder, payForDownload: (bytes) => this.pay('readBytesPerSecond', bytes) }
   }

@@ -39,11 +39,17 @@ test('a produce gets its result even if a rejected request and invalid HTTP foll
 
 test('a change whose client has closed the connection is not started @long', async (t) => {
   const { api, port } = await openWithTopic(t)
-  for (const path of ['/v1/topics/t', '/v1/topics/t/schedules/reminder']) {
+  for (const start of [
+    'DELETE /v1/topics/t',
+    'DELETE /v1/topics/t/schedules/reminder',
+    'POST /v1/topics/t/schedules/reminder/run',
+    'POST /v1/topics/t/groups/deleted/fetch',
+    'POST /v1/topics/t/records',
+  ]) {
     const late = await rawConnection(t, port)
-    late.socket.end(`DELETE ${path} HTTP/1.1\r\nHost: x\r\n\r\n`)
+    late.socket.end(`${start} HTTP/1.1\r\nHost: x\r\nIdempotency-Key: k\r\nContent-Length: 0\r\n\r\n`)
     await late.closed
-    assert.match(late.received(), /^HTTP\/1\.1 400 .*nothing was changed/s)
+    assert.match(late.received(), /^HTTP\/1\.1 400 .*dropped the change/s, start)
   }
   await api.get('/v1/topics/t').expect(200)
 })

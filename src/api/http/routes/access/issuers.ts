@@ -15,7 +15,6 @@ import {
   type PublicJwk,
 } from '../../../../services/access/issuers.ts'
 import type { Access, Propagated } from '../../../../services/access/port.ts'
-import { authorOf } from '../../../../services/access/principal.ts'
 import { ruleProblem } from '../../../../services/access/rule-check.ts'
 import { RULE_GRANT } from '../../../../services/access/rules.ts'
 import { endingWork } from '../../../service/owned-work.ts'
@@ -178,7 +177,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const ifVersion = requiredTag(c.req.header('if-match'))
       const isOnlyNew = onlyCreates(c.req.valid('header'))
       const [stored, ended] = await endingWork(c.env, `issuer:${name}`, () =>
-        c.env.direct.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal), isOnlyNew),
+        c.env.direct.access.putIssuer(name, spec, ifVersion, c.env.author, isOnlyNew),
       )
       c.header('ETag', `"${stored.value.version}"`)
       return c.json(
@@ -247,7 +246,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const { issuer: name } = c.req.valid('param')
       const ifVersion = requiredTag(c.req.header('if-match'))
       const [deleted, ended] = await endingWork(c.env, `issuer:${name}`, () =>
-        c.env.direct.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal)),
+        c.env.direct.access.deleteIssuer(name, ifVersion, c.env.author),
       )
       return c.json({ ...changedIssuerJson(deleted), ended: ended && ownedWorkJson(ended) }, 200)
     },

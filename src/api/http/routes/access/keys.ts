@@ -5,7 +5,7 @@ import { parseTimestamp, timeText } from '../../../../base/time/timestamp.ts'
 import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../../services/access/grants.ts'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
 import type { Propagated } from '../../../../services/access/port.ts'
-import { ANONYMOUS, authorOf, KEY_NAME, type Limits } from '../../../../services/access/principal.ts'
+import { ANONYMOUS, KEY_NAME, type Limits } from '../../../../services/access/principal.ts'
 import { endingWork } from '../../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
@@ -123,7 +123,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
       const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
       const [created, ended] = await endingWork(c.env, undefined, () =>
-        c.env.direct.access.createApiKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
+        c.env.direct.access.createApiKey({ ...spec, limits, expiresAtMs }, c.env.author),
       )
       c.env.changes?.set('apiKeyId', created.value.id)
       c.header('ETag', etagOf(created.value))
@@ -212,7 +212,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { expiresAt, ...change } = c.req.valid('json')
       const expiresAtMs = typeof expiresAt === 'string' ? parseTimestamp(expiresAt) : expiresAt
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
-      const by = authorOf(c.env.principal)
+      const by = c.env.author
       const owner = id === ANONYMOUS ? id : `api-key:${id}`
       const changesRights = change.grants !== undefined || typeof expiresAtMs === 'number'
       const [altered, ended] = await endingWork(c.env, changesRights ? owner : undefined, () =>
@@ -240,7 +240,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { apiKey: id } = c.req.valid('param')
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const [revoked, ended] = await endingWork(c.env, `api-key:${id}`, () =>
-        c.env.direct.access.revokeApiKey(id, ifRevision, authorOf(c.env.principal)),
+        c.env.direct.access.revokeApiKey(id, ifRevision, c.env.author),
       )
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
       return c.json({ ...changedKeyJson(revoked), ended: ended && ownedWorkJson(ended) }, 200)

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 
 import { parseTimestamp } from '../../../../base/time/timestamp.ts'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
-import { authorOf } from '../../../../services/access/principal.ts'
 import { auditSuccess, checkRecordable } from '../../../service/audit.ts'
 import { endingWork } from '../../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -133,7 +132,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       const [result, ended] = await endingWork(c.env, undefined, () =>
         c.env.direct.access.restoreApiKeys(
           items.map((item) => keyOf(item, c.env.wallMs())),
-          authorOf(c.env.principal),
+          c.env.author,
         ),
       )
       const restored = [...result.value]

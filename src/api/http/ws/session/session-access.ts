@@ -130,7 +130,7 @@ export class SessionAccess {
   }
 
   #lose(error: unknown, id?: string): void {
-    this.#session.lockOut(error, closeCodeOf(error), id)
+    this.#session.lockOut(error, closeCodeOf(this.#link.caller.service.isolation.qualify(error)), id)
   }
 
   #unauthenticated(detail: string): SynodError {
