@@ -105,7 +105,7 @@ const librariesApart = {
 
 const brokerBuild = build({
   ...FOR_NODE,
-  entryPoints: ['src/cli/main.ts', 'src/replication/storage/leveldb/journal-reading.ts'],
+  entryPoints: ['src/cli/main.ts'],
   entryNames: '[name]',
   outbase: '.',
   outdir: OUT,

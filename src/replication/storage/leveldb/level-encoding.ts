@@ -69,25 +69,31 @@ export function keysPutBy(record: Buffer): Uint8Array[] | undefined {
   })
 }
 
+/** The first and the last key of a table, each with the sequence number and type that LevelDB appends. */
+export interface TableKeys {
+  readonly lowest: Uint8Array
+  readonly highest: Uint8Array
+}
+
 /** The numbers of the files that make up a database. */
 export interface LiveFiles {
   /** The oldest log whose writes are not in a table yet, or 0 in a database that has never had a log. */
   readonly firstLog: number
-  readonly tables: ReadonlySet<number>
+  readonly tables: ReadonlyMap<number, TableKeys>
 }
 
 /** Applies the records of a manifest (db/version_edit.cc). Undefined if one is malformed, or none names a log. */
 export function liveFilesOf(edits: readonly Buffer[]): LiveFiles | undefined {
   return unlessMalformed(() => {
     let firstLog: number | undefined
-    const tables = new Set<number>()
+    const tables = new Map<number, TableKeys>()
     for (const edit of edits) firstLog = applyEdit(new ByteReader(edit), tables) ?? firstLog
     return firstLog === undefined ? undefined : { firstLog, tables }
   })
 }
 
 /** Adds and deletes the edit's tables, and returns its log number if it has one. */
-function applyEdit(reader: ByteReader, tables: Set<number>): number | undefined {
+function applyEdit(reader: ByteReader, tables: Map<number, TableKeys>): number | undefined {
   let firstLog: number | undefined
   while (reader.remaining > 0) {
     const tag = readLevelVarint(reader)
@@ -97,13 +103,11 @@ function applyEdit(reader: ByteReader, tables: Set<number>): number | undefined 
       case EDIT_TAG.LOG_NUMBER:
         firstLog = number
         break
-      case EDIT_TAG.NEW_TABLE:
-        tables.add(readLevelVarint(reader))
-        // The table's size, lowest key and highest key follow.
-        readLevelVarint(reader)
-        readSlice(reader)
-        readSlice(reader)
+      case EDIT_TAG.NEW_TABLE: {
+        const [table, _bytes] = [readLevelVarint(reader), readLevelVarint(reader)]
+        tables.set(table, { lowest: readSlice(reader), highest: readSlice(reader) })
         break
+      }
       case EDIT_TAG.DELETED_TABLE:
         tables.delete(readLevelVarint(reader))
         break

@@ -15,6 +15,7 @@ import { LevelDerivedDatabase } from './level-derived.ts'
 import { openLevelIndex } from './level-index.ts'
 import { LevelKeyValue, rejectIfLocked, type LevelOptions } from './level-key-value.ts'
 import { doubtOfLogs } from './level-log-file.ts'
+import { findMalformedTables } from './level-tables.ts'
 import { rewriteFlawed, verifyDatabase } from './verify-database.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -35,7 +36,7 @@ export type LevelStoreOptions = Omit<StoreOptions, Supplied> & Partial<Pick<Stor
  */
 export async function openLevelStore(folder: string, options: LevelStoreOptions): Promise<JournaledStore> {
   const notes = new NotesOnDisk(folder)
-  const guard = new CrashLoopGuard(join(folder, 'journal'), notes)
+  const guard = new CrashLoopGuard(notes)
   const files = await openFiles(folder, options, notes, guard)
   try {
     return await JournaledStore.open(files, {
@@ -75,9 +76,7 @@ async function openFiles(
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
   const warn = (sentence: string) => options.onWarning?.(sentence)
   await makeFolder(folder)
-  if (isFormatted) await prepareJournal(folder, notes, warn)
-  const broken = isFormatted ? await guard.begin() : undefined
-  if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
+  if (isFormatted) await prepareJournal(folder, notes, warn, { checksKeys: await guard.begin() })
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,
     mayCreate: !isFormatted,
@@ -112,8 +111,9 @@ async function prepareJournal(
   folder: string,
   notes: NotesOnDisk,
   warn: (sentence: string) => void,
+  { checksKeys }: { readonly checksKeys: boolean },
 ): Promise<void> {
-  const journal = await verifyDatabase(join(folder, 'journal'))
+  const journal = await verifyDatabase(join(folder, 'journal'), checksKeys ? findMalformedTables : undefined)
   if ('damage' in journal)
     throw new DamagedStoreError(`The journal in ${folder} cannot be opened (${journal.damage}).`)
   const doubt = doubtOfLogs(journal.logs)

@@ -2,9 +2,9 @@ import { open, readFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { isGone } from '../../../base/files.ts'
-import { unreadable } from '../folder.ts'
+import { readBytes, unreadable } from '../folder.ts'
 import { crc32c } from '../../../base/codec/crc32c.ts'
-import { maskChecksum, readLevelVarint, unlessMalformed } from './level-encoding.ts'
+import { maskChecksum, readLevelVarint, unlessMalformed, type TableKeys } from './level-encoding.ts'
 
 const FOOTER_BYTES = 48
 /** Far larger than any valid index block: a table has a few MiB, with one index entry per 4 KiB. */
@@ -13,6 +13,10 @@ const TABLES_AT_ONCE = 32
 const MAGIC = 0xdb4775248b80fb57n
 /** Each block is followed by a compression type byte and a checksum of the block and that byte. */
 const TRAILER_BYTES = 5
+const UNCOMPRESSED = 0
+/** LevelDB appends a type, which is 0 for a deletion and 1 for a value, and a sequence number of 7 bytes to each key. */
+const KEY_SUFFIX_BYTES = 8
+const ROW_TYPE_MAX = 1
 
 interface BlockHandle {
   readonly offset: number
@@ -30,6 +34,24 @@ export async function findDamagedTables(
   const damaged: string[] = []
   for (const name of names) if (!isIntactTable(await readFile(join(folder, name)))) damaged.push(name)
   return damaged
+}
+
+/**
+ * Returns the tables on which LevelDB can crash, because of their keys. Its own iterator would not find them all, since it skips keys that
+ * are out of order. Unlike `findDamagedTables`, this accepts damaged values, which the peers can repair one by one.
+ */
+export async function findMalformedTables(
+  folder: string,
+  names: readonly string[],
+  keysOf: (name: string) => TableKeys,
+): Promise<readonly string[]> {
+  const malformed = new Set(await findTruncatedTables(folder, names))
+  for (const name of names) {
+    const table = await readBytes(join(folder, name))
+    if (table !== undefined && unlessMalformed(() => hasOrderedKeys(table, keysOf(name))) !== true)
+      malformed.add(name)
+  }
+  return [...malformed]
 }
 
 /**
@@ -102,21 +124,55 @@ function blockAt(table: Buffer, { offset, bytes }: BlockHandle): Buffer {
   return table.subarray(offset, end)
 }
 
-/** The block handles that an index block contains. */
-function handlesIn(block: Buffer): BlockHandle[] {
-  const restartCount = block.readUInt32LE(block.length - 4)
-  const end = block.length - 4 - 4 * restartCount
+/** Whether LevelDB can parse every row, and all keys ascend from `lowest` to `highest`. The values may be damaged. */
+function hasOrderedKeys(table: Buffer, { lowest, highest }: TableKeys): boolean {
+  const footer = new ByteReader(table.subarray(-FOOTER_BYTES))
+  handleFrom(footer)
+  let previous: Buffer | undefined
+  for (const { offset, bytes } of handlesIn(blockAt(table, handleFrom(footer)))) {
+    if (table[offset + bytes] !== UNCOMPRESSED) return false
+    for (const { key } of rowsIn(table.subarray(offset, offset + bytes))) {
+      if (key.readUInt8(key.length - KEY_SUFFIX_BYTES) > ROW_TYPE_MAX) return false
+      if (previous === undefined ? !key.equals(lowest) : !isBefore(previous, key)) return false
+      previous = key
+    }
+  }
+  return previous?.equals(highest) === true
+}
+
+/** LevelDB sorts rows by the user's key, and those of one key newest first. */
+function isBefore(a: Buffer, b: Buffer): boolean {
+  const [aEnd, bEnd] = [a.length - KEY_SUFFIX_BYTES, b.length - KEY_SUFFIX_BYTES]
+  const order = a.compare(b, 0, bEnd, 0, aEnd)
+  return order === 0 ? a.readBigUInt64LE(aEnd) > b.readBigUInt64LE(bEnd) : order < 0
+}
+
+/** The rows of a block (table/block_builder.cc). Throws RangeError or MalformedBytesError if LevelDB could not scan or search it. */
+function* rowsIn(block: Buffer): Generator<{ readonly key: Buffer; readonly value: Uint8Array }> {
+  const countAt = block.length - 4
+  const end = countAt - 4 * block.readUInt32LE(countAt)
   if (end < 0) throw new RangeError('A block has too many restart points.')
   const reader = new ByteReader(block.subarray(0, end))
-  const handles: BlockHandle[] = []
+  let key = Buffer.alloc(0)
+  let restartAt = end
   while (reader.remaining > 0) {
-    readLevelVarint(reader)
-    const keyBytes = readLevelVarint(reader)
-    const valueBytes = readLevelVarint(reader)
-    reader.bytes(keyBytes)
-    handles.push(handleFrom(new ByteReader(reader.bytes(valueBytes))))
+    const isRestart = restartAt < countAt && block.readUInt32LE(restartAt) === end - reader.remaining
+    if (isRestart) restartAt += 4
+    const [sharedBytes, ownBytes, valueBytes] = [
+      readLevelVarint(reader),
+      readLevelVarint(reader),
+      readLevelVarint(reader),
+    ]
+    if (sharedBytes > (isRestart ? 0 : key.length)) throw new RangeError('A key shares too many bytes.')
+    key = Buffer.concat([key.subarray(0, sharedBytes), reader.bytes(ownBytes)])
+    yield { key, value: reader.bytes(valueBytes) }
   }
-  return handles
+  if (end > 0 && restartAt < countAt) throw new RangeError('A restart point is not at the start of a row.')
+}
+
+/** The block handles that an index block contains. */
+function handlesIn(block: Buffer): BlockHandle[] {
+  return Array.from(rowsIn(block), ({ value }) => handleFrom(new ByteReader(value)))
 }
 
 function handleFrom(reader: ByteReader): BlockHandle {

@@ -1,4 +1,4 @@
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { writeFileDurably } from '../../../base/files.ts'
 import { namesIn, readBytes, readText } from '../folder.ts'
 import { liveFilesOf } from './level-encoding.ts'
@@ -10,7 +10,7 @@ import {
   readWriteAheadLog,
   type LogFile,
 } from './level-log-file.ts'
-import { findTruncatedTables } from './level-tables.ts'
+import { findTruncatedTables, type findMalformedTables } from './level-tables.ts'
 
 export interface StoredLogFile extends LogFile {
   readonly path: string
@@ -32,7 +32,7 @@ export type VerifiedDatabase = UsableDatabase | { readonly damage: string }
  */
 export async function verifyDatabase(
   folder: string,
-  findBadTables = findTruncatedTables,
+  findBadTables: typeof findMalformedTables = findTruncatedTables,
 ): Promise<VerifiedDatabase> {
   const found = await inspect(folder, findBadTables)
   if (!('damage' in found) && flawedFiles(found).length === 0) return found
@@ -59,7 +59,7 @@ function flawedFiles({ manifest, logs }: UsableDatabase): StoredLogFile[] {
   return [manifest, ...logs].filter((file) => !isFlawless(file))
 }
 
-async function inspect(folder: string, findBadTables: typeof findTruncatedTables): Promise<VerifiedDatabase> {
+async function inspect(folder: string, findBadTables: typeof findMalformedTables): Promise<VerifiedDatabase> {
   const names = new Set(await namesIn(folder))
   const current = /^(MANIFEST-\d+)\n$/.exec((await readText(join(folder, 'CURRENT'))) ?? '')?.[1]
   if (current === undefined || !names.has(current)) return { damage: 'CURRENT names no manifest' }
@@ -69,11 +69,11 @@ async function inspect(folder: string, findBadTables: typeof findTruncatedTables
   if (live === undefined) return { damage: `${current} is damaged` }
 
   // A manifest that has lost its end describes an earlier state. That state is complete as long as all of its files still exist.
-  const tables = Array.from(live.tables, (number) => fileName(number, 'ldb'))
+  const tables = Array.from(live.tables.keys(), (number) => fileName(number, 'ldb'))
   const needed = live.firstLog === 0 ? tables : [fileName(live.firstLog, 'log'), ...tables]
   const missing = needed.find((name) => !names.has(name))
   if (missing !== undefined) return { damage: `${missing} is missing, or ${current} has lost its end` }
-  const bad = await findBadTables(folder, tables)
+  const bad = await findBadTables(folder, tables, (name) => live.tables.get(numberIn(name))!)
   if (bad.length > 0) return { damage: `damaged tables: ${bad.slice(0, 10).join(', ')}` }
 
   const logs = [...names]
@@ -94,6 +94,6 @@ function fileName(number: number, extension: string): string {
   return `${String(number).padStart(6, '0')}.${extension}`
 }
 
-function numberIn(logName: string): number {
-  return Number(basename(logName, '.log'))
+function numberIn(name: string): number {
+  return Number.parseInt(name, 10)
 }

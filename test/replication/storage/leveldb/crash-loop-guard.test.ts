@@ -3,6 +3,9 @@ import { existsSync } from 'node:fs'
 import { cp, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { Level } from 'level'
+import { findMalformedTables } from '../../../../src/replication/storage/leveldb/level-tables.ts'
+import { verifyDatabase } from '../../../../src/replication/storage/leveldb/verify-database.ts'
 import { CrashLoopGuard } from '../../../../src/replication/storage/leveldb/crash-loop-guard.ts'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
 import { NotesOnDisk } from '../../../../src/replication/storage/notes.ts'
@@ -77,10 +80,7 @@ test('reports a damaged store instead of crashing on corrupt journal keys @long'
   }
   await assert.rejects(openLevelStore(folder, new TestHost().options()), (error) => {
     assert.ok(error instanceof DamagedStoreError)
-    assert.match(
-      error.message,
-      /^The journal in .* is broken: reading it crashes the process with SIGABRT\.$/,
-    )
+    assert.match(error.message, /damaged tables: \d+\.ldb/)
     return true
   })
 })
@@ -103,10 +103,37 @@ test('reports a damaged store at the first startup if a journal table is truncat
 test('a write that fails on a corrupt table triggers a scan at the next startup', async (t) => {
   const folder = tempDir(t)
   const notes = new NotesOnDisk(folder)
-  const guard = new CrashLoopGuard(join(folder, 'journal'), notes)
-  assert.equal(await guard.begin(), undefined)
+  const guard = new CrashLoopGuard(notes)
+  assert.equal(await guard.begin(), false)
   await guard.failed(new Error('IO error: journal/000009.log: Input/output error'))
   assert.deepEqual(await notes.read('short-runs'), { count: 1 })
   await guard.failed(new Error('IO error: journal/000005.ldb: Invalid argument'))
   assert.deepEqual(await notes.read('short-runs'), { count: 2 })
+})
+
+test('LevelDB survives the compaction of each table with a flipped bit that the check of its keys accepts @long', async (t) => {
+  const base = tempDir(t)
+  const writeAndCompact = async (folder: string, keys: readonly string[]) => {
+    const database = new Level(folder, { compression: false }) as Level & {
+      compactRange(from: string, to: string): Promise<void>
+    }
+    for (const key of keys) await database.put(key, 'value')
+    await database.compactRange('a', 'z')
+    await database.close()
+  }
+  await writeAndCompact(join(base, 'intact'), ['key-a', 'key-c', 'key-e', 'key-g'])
+  const name = (await readdir(join(base, 'intact'))).find((each) => each.endsWith('.ldb'))!
+  const table = await readFile(join(base, 'intact', name))
+  const accepted: number[] = []
+  // The rows are followed by one restart point, their count, and the type of compression.
+  for (let at = 0; at < table.lastIndexOf('value') + 'value'.length + 9; at++) {
+    const folder = join(base, String(at))
+    await cp(join(base, 'intact'), folder, { recursive: true })
+    await writeFile(join(folder, name), table.with(at, table[at]! ^ 0x10))
+    if ('damage' in (await verifyDatabase(folder, findMalformedTables))) continue
+    accepted.push(at)
+    await writeAndCompact(folder, ['key-d'])
+  }
+  assert.ok(accepted.includes(table.indexOf('value')), 'A damaged value does not condemn the journal.')
+  assert.ok(!accepted.includes(table.indexOf('key-a')))
 })
