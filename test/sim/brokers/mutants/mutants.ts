@@ -137,6 +137,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'forgets-at-takeover',
+    firstSeed: 5,
     about: 'A new leader loses the deduplication state.',
     swarm: LEADER_CHURN,
     install: () =>
@@ -251,6 +252,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'copy-is-current',
+    firstSeed: 5,
     about: 'A replica that is still copying its partition serves its part as the whole log.',
     swarm: { ...LEADER_CHURN, downMeanMs: 600, readEveryMs: 10, delayMeanMs: 20, partitionsMax: 1 },
     install: () => {
@@ -262,7 +264,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'responds-before-apply',
-    firstSeed: 7,
+    firstSeed: 9,
     about: 'A broker responds to a topic change before it has applied the change.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },
     install: () => replaced(AppliedWaiters.prototype, 'reached', () => () => Promise.resolve()),

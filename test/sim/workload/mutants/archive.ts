@@ -153,7 +153,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     // The pages of a row group also have gzip's checksum.
     name: 'skips-footer-hash',
-    firstSeed: 9,
+    firstSeed: 24,
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
@@ -174,7 +174,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'reset-starts-at-checkpoint',
-    firstSeed: 30,
+    firstSeed: 45,
     about:
       'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
     symptom: /a reader has skipped/,
@@ -226,7 +226,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'forgets-deleted-topic-early',
-    firstSeed: 28,
+    firstSeed: 29,
     about:
       'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
     symptom: /outlives its topic/,

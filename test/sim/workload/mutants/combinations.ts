@@ -15,7 +15,7 @@ export const COMBINATION_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'backup-stops-at-open-transaction',
     about: 'A backup has acks, but not the outputs that lie behind an open transaction.',
-    firstSeed: 19,
+    firstSeed: 24,
     symptom: SKIPPED_JOB,
     ...CALM,
     plan: { ...CALM.plan, features: ['queues', 'kafka-transactions', 'restore'], stallRate: 0.1 },

@@ -90,6 +90,7 @@ export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'stops-at-gap',
+    firstSeed: 8,
     about: 'A read that finds only a gap does not advance.',
     ...CALM,
     plan: { ...CALM.plan, features: ['erasure'], keyCount: 1, pauseMs: 1_500 },

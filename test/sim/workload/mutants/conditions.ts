@@ -16,7 +16,7 @@ const RACES = {
 export const CONDITION_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'checks-before-the-old-tail',
-    firstSeed: 13,
+    firstSeed: 37,
     about: 'A new leader reports a failed condition before it has applied the entries of its predecessor.',
     ...RACES,
     swarm: { ...CALM.swarm, brokerCount: 3, resignEveryMs: 150, delayMeanMs: 5 },
@@ -50,7 +50,7 @@ export const CONDITION_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'deposed-leader-refuses',
-    firstSeed: 10,
+    firstSeed: 13,
     about: 'A leader reports a failed condition without asking a majority whether it still leads.',
     ...RACES,
     swarm: {

@@ -27,13 +27,14 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'delay-by-own-clock',
+    firstSeed: 5,
     about: 'A delay counts from the clock of the leader alone.',
     ...WRONG_CLOCK,
     install: wrapping(ClusterTime, 'agreed', (agreed, time) => () => ({ ...agreed(), nowMs: time.ownMs })),
   },
   {
     name: 'ends-outside-transaction',
-    firstSeed: 41,
+    firstSeed: 61,
     about: 'A schedule ends even if the transaction with its record is aborted.',
     ...CHURN,
     plan: { ...plan, pauseMs: 50 },

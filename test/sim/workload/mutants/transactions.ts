@@ -72,7 +72,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'stale-inquiry',
-    firstSeed: 10,
+    firstSeed: 11,
     about: 'A deposed coordinator answers an inquiry, and does not know the newer transactions.',
     plan: { stallRate: 0.1, transactionMs: 2_000 },
     install: wrapping(
@@ -106,6 +106,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'first-end-is-trusted',
+    firstSeed: 8,
     about: 'An EndTxn of protocol 1 that is the first request of its connection ends whatever is open.',
     plan: { protocol: 1, mishapRate: 0.15, abortRate: 0.4 },
     install: wrapping(ProducerSession, 'end', (end) => (port, producer, isCommit, protocol) => {
