@@ -134,6 +134,6 @@ test('LevelDB survives the compaction of each table with a flipped bit that the 
     accepted.push(at)
     await writeAndCompact(folder, ['key-d'])
   }
-  assert.ok(accepted.includes(table.indexOf('value')), 'A damaged value does not condemn the journal.')
+  assert.ok(accepted.includes(table.indexOf('value')), 'The check accepts a damaged value.')
   assert.ok(!accepted.includes(table.indexOf('key-a')))
 })
