@@ -148,7 +148,7 @@ function isBefore(a: Buffer, b: Buffer): boolean {
 }
 
 /** The rows of a block (table/block_builder.cc). Throws RangeError or MalformedBytesError if LevelDB could not scan or search it. */
-function* rowsIn(block: Buffer): Generator<{ readonly key: Buffer; readonly value: Uint8Array }> {
+function* rowsIn(block: Buffer): Generator<{ readonly key: Buffer; readonly value: Buffer }> {
   const countAt = block.length - 4
   const end = countAt - 4 * block.readUInt32LE(countAt)
   if (end < 0) throw new RangeError('A block has too many restart points.')
