@@ -189,8 +189,7 @@ export class Hosting {
   }
 
   #saveDiverged(): Promise<void> {
-    const { notes } = this.#options.host.store
-    return this.#diverged.size === 0 ? notes.remove('diverged') : notes.write('diverged', [...this.#diverged])
+    return this.#options.host.store.notes.write('diverged', [...this.#diverged])
   }
 
   #noteStopped(group: GroupId, configuration: Configuration, failure: Error): void {
