@@ -136,6 +136,14 @@ for (const [where, countAtOne, countAtOthers] of [
     await cluster.pass(1_000)
     assert.match(cluster.broker(1).warnings.join('\n'), /orders\/0.*differs from that of a majority/)
     assert.equal(cluster.broker(1).partition(group), undefined)
+
+    await cluster.kill(1)
+    const { notes } = cluster.disk(1)
+    const read = notes.read.bind(notes)
+    notes.read = async (name) => (name === 'diverged' ? undefined : read(name))
+    await cluster.open(1)
+    await assert.rejects(cluster.pass(1_000), /list of diverged replicas is damaged/)
+    await cluster.kill(1)
   })
 
 test('a broker whose metadata has diverged stops, and its store is fenced @long', async (t) => {

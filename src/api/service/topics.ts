@@ -309,8 +309,8 @@ export async function changeTopic(
   }
   for (let attempt = 1, known = found; attempt <= CHANGE_ATTEMPTS_MAX; attempt++, known = undefined)
     try {
-      if (typeof wanted !== 'function') return await alter(wanted, condition)
       const before = known ?? (await findTopic(caller, name, { linearizable: true }))
+      if (typeof wanted !== 'function') return await alter(wanted, condition ?? { topicId: before.id })
       const change = wanted(before)
       return change === undefined
         ? before
