@@ -7,6 +7,7 @@ import { sleep } from '../../../src/base/time/clock.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
+import { copyOf } from '../../support/test-broker.ts'
 import { test } from '../../support/runner/tiers.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }
@@ -105,6 +106,32 @@ describe('a revocation', () => {
     assert.deepEqual(await revoke(value.id), [])
     await restartAlone(follower)
     await cluster.refused(identify(follower, text), 'no-leader')
+  })
+
+  test('holds at a broker whose store has lost it, and that reaches no controller @long', async (t) => {
+    const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t)
+    const { value, text } = await createApiKey()
+    await cluster.pass(2_000)
+    const old = copyOf(cluster.disk(follower))
+    await revoke(value.id)
+    await cluster.pass(500)
+    for (const id of [controller, follower]) await cluster.kill(id)
+    cluster.putBack(follower, old)
+    const { node } = await cluster.open(follower)
+    await cluster.until(() => assert.ok(node.voteEligibility.hasLostWrites))
+    await cluster.refused(identify(follower, text), 'no-leader')
+  })
+
+  test('does not wait for a removed broker, which therefore accepts no key', async (t) => {
+    const { cluster, identify, createApiKey, revoke } = await start(t)
+    const { value, text } = await createApiKey()
+    const leaving = await cluster.open(4)
+    await cluster.allReady()
+    await cluster.finish(cluster.services(1).operations.remove(leaving.id, false))
+    await cluster.until(() => assert.equal(leaving.node.metadata.broker(leaving.id)?.membership, 'removed'))
+    cluster.isolate(4)
+    assert.deepEqual(await revoke(value.id), [])
+    await cluster.refused(identify(4, text), 'no-leader')
   })
 
   test('reaches a broker through a checkpoint @long', async (t) => {

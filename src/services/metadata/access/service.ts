@@ -69,7 +69,8 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
       ports: { access, topics: { propagate: () => access.propagate(metadata.appliedSlot) } },
       provides: { access },
       ready() {
-        access.caughtUp()
+        // A fenced broker becomes ready without reaching the controller, and may have lost a revocation.
+        if (!node.voteEligibility.hasLostWrites) access.caughtUp()
         audit.start({
           log,
           isWanted: () => !metadata.access.isEmpty || metadata.topic(AUDIT_TOPIC) !== undefined,
