@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { SynodError } from '../../../src/base/errors.ts'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -153,6 +154,15 @@ test('no topic is created on stores that are lost, while their brokers wait for 
   await hasReplicas(cluster, 'orders', 3)
   assert.deepEqual(await valuesAfter(cluster, 2, orders), ['before', 'after'])
   assert.deepEqual(await valuesAfter(cluster, 2, await cluster.topic('late')), ['after'])
+})
+
+test('a recovery continues if its broker is slow to get the recovered metadata', async (t) => {
+  const cluster = await TestCluster.start(t)
+  for (const id of [2, 3]) await cluster.kill(id)
+  const { mock } = t.mock.method(cluster.services(1).controller, 'catchUp')
+  mock.mockImplementationOnce(() => Promise.reject(new SynodError('replica-behind', 'It is slow.')))
+  await cluster.finish(recover(cluster, 1, [2, 3]))
+  assert.ok(mock.callCount() > 1)
 })
 
 test('an interrupted recovery is completed by the next one @long', async (t) => {

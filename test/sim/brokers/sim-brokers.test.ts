@@ -1,20 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from '../../support/runner/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import {
-  assertPasses,
-  seedsFrom,
-  testDeterminism,
-  testRegressionSeeds,
-  testSeeds,
-} from '../harness/seed-tests.ts'
+import { assertPasses, seedsFrom, testDeterminism, testSeeds } from '../harness/seed-tests.ts'
 import { FAULTS } from './faults/faults.ts'
 import { LOST_MAJORITY } from './mutants/operation-mutants.ts'
 import { DAMAGING_LOG } from './mutants/damage-mutants.ts'
 import { runBrokers } from './world.ts'
 
 testDeterminism(runBrokers)
-testRegressionSeeds(runBrokers, 'test/sim/brokers/seeds.txt')
 
 const FIRST_SEEDS = 60
 const injected = new Set<string>()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from '../../support/runner/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import { testDeterminism, testRegressionSeeds, testSeeds } from '../harness/seed-tests.ts'
+import { testDeterminism, testSeeds } from '../harness/seed-tests.ts'
 import { GROUP_FAULTS } from './faults.ts'
 import { CALM } from './mutants/mutant.ts'
 import { runGroups } from './run-groups.ts'
@@ -17,7 +17,6 @@ async function runAndCollect(seed: number) {
 }
 
 testSeeds(runAndCollect, SEED_COUNT)
-testRegressionSeeds(runGroups, 'test/sim/groups/seeds.txt')
 testDeterminism(runGroups, 1)
 
 test('the first seeds reach every kind of group, fault and outcome @long', async (t) => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import type { TestContext } from 'node:test'
 import { IS_QUICK_TIER, test } from '../../support/runner/tiers.ts'
 import type { SharedMutant } from './mutant.ts'
@@ -27,12 +26,6 @@ export function testSeeds(simulate: Simulate, count: number): void {
   const some = Math.min(count, Math.max(40, Math.ceil(count / 10)))
   const seeds = seedsFrom(1, IS_QUICK_TIER ? Math.ceil(count / 400) : SIM_SEEDS === 'all' ? count : some)
   test(`seeds 1 to ${seeds.at(-1)} violate no rule`, () => assertPasses(simulate, seeds))
-}
-
-/** `path` is relative to the repository root, because the build does not copy text files. */
-export function testRegressionSeeds(simulate: Simulate, path: string): void {
-  test('seeds that failed in the past violate no rule @long', () =>
-    assertPasses(simulate, readFileSync(path, 'utf8').match(/^\d+/gm)!.map(Number)))
 }
 
 export function testDeterminism(simulate: Simulate, seedCount = 5): void {

@@ -165,6 +165,26 @@ test('the memory tail stays under its bound while a follower is behind, and is e
   assert.equal(cluster.paxos(2).memoryBytes, 0)
 })
 
+test('a leader frees its memory tail if it learns of the death of a follower only after it went idle', () => {
+  const cluster = electedCluster()
+  cluster.crash(3)
+  cluster.propose(1, 'a')
+  cluster.run(100)
+  assert.ok(cluster.paxos(1).memoryBytes > 0)
+  cluster.link()
+  cluster.run(1000)
+  assert.equal(cluster.paxos(1).memoryBytes, 0)
+})
+
+test('a follower frees its memory tail if the last commit came while the release was already scheduled', () => {
+  const cluster = electedCluster()
+  cluster.propose(1, 'a')
+  cluster.run(100)
+  cluster.propose(1, 'b')
+  cluster.run(2000)
+  assert.equal(cluster.paxos(2).memoryBytes, 0)
+})
+
 test('an idle group wants no ticks', () => {
   const cluster = electedCluster()
   cluster.propose(1, 'a')

@@ -414,6 +414,14 @@ test('a checkpoint below commit is not taken where it contradicts the log, or no
   assert.deepEqual([rotten.paxos.damagedCount, rotten.paxos.logStart.slot], [0, 3])
 })
 
+test('RepairTrimmed does not move the log start above the commit index', () => {
+  const log = logWithMarks('a', 'b', 0)
+  const state = { ...HOLDS_A, checkpoints: [checkpointOf(log, 3)] }
+  const replica = new LoneReplica({ state, log, commit: 1, damaged: [2] })
+  replica.receive(3, { kind: 'repairTrimmed', logStart: slot(4) })
+  assert.equal(replica.paxos.logStart.slot, 1)
+})
+
 test('RepairTrimmed is ignored if no entry is damaged', () => {
   const log = logWithMarks('a', 0, 'b')
   const replica = followerOf(log)
