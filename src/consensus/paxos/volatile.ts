@@ -37,7 +37,14 @@ export interface Candidacy {
  */
 export type PeerState = 'preparing' | 'syncing' | 'pulling' | 'synced'
 
-/** The leader's replication state for one other voter. */
+/**
+ * The leader's replication state for one other voter.
+ * - `accepted` and `sentCommit` never fall. They are at most the leader's last slot and its commit index.
+ * - While the voter is `synced`, `accepted <= lastSent`, and `inflight` covers exactly the slots after
+ *   `accepted` up to `lastSent`. In other states the leader sends no Accepts, and does not use `lastSent` or
+ *   `inflight`.
+ * - `inflightBytes` is the sum of the bytes in `inflight`.
+ */
 export interface Peer {
   readonly broker: BrokerId
   state: PeerState
@@ -45,8 +52,8 @@ export interface Peer {
   base: Slot
   /** The last slot that the voter has durably accepted at this ballot. */
   accepted: Slot
-  /** The last slot sent to the voter. */
-  next: Slot
+  /** The next Accept begins after this slot. To send entries again, the leader moves it back to `accepted`. */
+  lastSent: Slot
   /** The highest commit index sent to the voter. */
   sentCommit: Slot
   /** Unacknowledged Accepts, oldest first. Limited by windowMessagesMax and windowBytesMax. */

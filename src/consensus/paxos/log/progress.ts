@@ -14,7 +14,7 @@ export function newPeer(broker: BrokerId, nowMs: number): Peer {
     state: 'preparing',
     base: zero,
     accepted: zero,
-    next: zero,
+    lastSent: zero,
     sentCommit: zero,
     inflight: [],
     inflightBytes: 0,

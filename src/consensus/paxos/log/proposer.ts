@@ -109,7 +109,7 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
     // A late Accepted, sent before the follower fell behind. It counts towards commits, but the follower must keep catching up.
   } else if (peer.state !== 'synced') {
     peer.state = 'synced'
-    peer.next = peer.accepted
+    peer.lastSent = peer.accepted
     peer.inflight.length = 0
     peer.inflightBytes = 0
   } else if (moved) {
@@ -135,7 +135,7 @@ function settleInflight(peer: Leadership['peers'][number]): void {
     peer.inflightBytes -= peer.inflight[0].bytes
     peer.inflight.shift()
   }
-  if (peer.next < peer.accepted) peer.next = peer.accepted
+  if (peer.lastSent < peer.accepted) peer.lastSent = peer.accepted
 }
 
 /** The leader counts towards the majority only once its own write is durable (docs/explanation/protocol.md#accept). */

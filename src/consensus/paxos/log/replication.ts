@@ -63,21 +63,21 @@ export function pump(core: Core, leadership: Leadership, peer: Peer): void {
   const { log, tuning } = core
   while (
     peer.state === 'synced' &&
-    peer.next < log.lastSlot &&
+    peer.lastSent < log.lastSlot &&
     peer.inflight.length < tuning.windowMessagesMax &&
     peer.inflightBytes < tuning.windowBytesMax
   ) {
-    if (peer.next < log.start) return requirePull(core, leadership, peer)
-    const batch = nextBatch(core, leadership, peer.next)
-    const previous = peer.next
+    if (peer.lastSent < log.start) return requirePull(core, leadership, peer)
+    const batch = nextBatch(core, leadership, peer.lastSent)
+    const previous = peer.lastSent
     core.send(
       peer.broker,
       { kind: 'accept', ballot: leadership.ballot, previous, entries: batch.entries, commit: log.commit },
       0,
     )
     if (peer.inflight.length === 0) peer.activeAtMs = core.nowMs
-    peer.next = (previous + batch.entries.length) as Slot
-    peer.inflight.push({ end: peer.next, bytes: batch.bytes })
+    peer.lastSent = (previous + batch.entries.length) as Slot
+    peer.inflight.push({ end: peer.lastSent, bytes: batch.bytes })
     peer.inflightBytes += batch.bytes
     peer.sentCommit = log.commit
     armRetransmit(core, leadership)
@@ -103,8 +103,8 @@ function nextBatch(core: Core, leadership: Leadership, after: number): NonNullab
 
 /** Resumes sending after the last slot that the follower acknowledged. */
 export function rewind(peer: Peer): void {
-  peer.resentSlot = Math.max(peer.resentSlot, peer.next)
-  peer.next = peer.accepted
+  peer.resentSlot = Math.max(peer.resentSlot, peer.lastSent)
+  peer.lastSent = peer.accepted
   peer.inflight.length = 0
   peer.inflightBytes = 0
 }
@@ -153,7 +153,7 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
     requirePull(core, leadership, peer)
   } else {
     peer.state = 'syncing'
-    peer.next = log.lastSlot
+    peer.lastSent = log.lastSlot
     peer.sentCommit = log.commit
     const entries = core.rules.adoptionEntries(log.slice(base, log.lastSlot))
     const chainAtBase = log.chainAt(base)
