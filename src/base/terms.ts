@@ -1,7 +1,10 @@
 // An offset alone does not name a record, because a recovery or a restore gives the offsets of lost records to new ones. Each of them
 // therefore opens a term. src/services/metadata/DESIGN.md explains the rules.
 
-/** A period of a topic's history. Within one term, an offset of a partition only ever has one record. */
+/**
+ * A period of a topic's history. Within one term, an offset of a partition only ever has one record. This is
+ * not Raft's term, which Paxos calls a ballot: an election opens no term.
+ */
 export interface TopicTerm {
   /** Random. A topic's own first term has the topic's id. */
   readonly id: string

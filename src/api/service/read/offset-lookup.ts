@@ -18,7 +18,10 @@ export async function lookUpBound(
   return caller.log.resolve(topic, partition, { kind }, CONFIRMED)
 }
 
-/** Where the disks begin, and where the archive ends. Undefined if the partition has no archived records. */
+/**
+ * Finds out where a partition's records are stored. The brokers' disks have the offsets from `localFrom` on,
+ * and the archive has those below `archivedBelow`. Returns undefined if no record is archived.
+ */
 export async function lookUpTiers(
   caller: Caller,
   topic: Topic,

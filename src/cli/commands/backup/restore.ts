@@ -100,8 +100,11 @@ function checkOmitted({ omitted = [] }: Manifest, { topics, onlyApiKeys }: Resto
 }
 
 /**
- * Whether restored schedules can keep the API keys that own them: true if the backup is of this cluster, or if some of its keys are being
- * restored or already present. A missing key was then revoked or skipped on purpose, so its schedules must not fire.
+ * Whether this cluster uses the API keys of the backup: it is the cluster that was backed up, it already has
+ * one of those keys, or this restore adds one.
+ * - If so, a restored schedule can keep the key that owned it. Should that key be missing, an operator has
+ *   revoked it or left it out, and the schedule rightly does not fire.
+ * - If not, no schedule could fire with its former key, so they all go to the user who runs the restore.
  */
 async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: SavedAccess): Promise<boolean> {
   if (wanted.keys.length > 0 || (await dataOf(cluster.api.GET('/v1/cluster'))).id === backup.cluster.id)

@@ -40,7 +40,11 @@ export interface ArchiveStatus {
   readonly overdueMs: number | undefined
   /** Why reads, uploads or deletions are failing. */
   readonly problem: string | undefined
-  /** A read or the daily comparison has met a missing or corrupt file, which `problem` then names. */
+  /**
+   * Whether a file of the archive is known to be missing or corrupt. If so, `problem` names it. The leader
+   * finds out when it reads the file, or in its daily check that the archive has every file that the log
+   * lists.
+   */
   readonly isDamaged: boolean
 }
 

@@ -159,7 +159,10 @@ export type { Matcher }
 
 const matchers = new WeakMap<Selection, Matcher>()
 
-/** Compiles each object once. The selection must be valid. */
+/**
+ * Returns the matcher that tests records against a selection. It is cached, so a second call with the same
+ * `selection` object does not parse the filter again. The caller must have validated the selection.
+ */
 export function matcherOf(selection: Selection): Matcher {
   let matcher = matchers.get(selection)
   if (matcher === undefined) matchers.set(selection, (matcher = new Matcher(selection)))
