@@ -31,6 +31,7 @@ export const HELD_BACK_HINT = 'To see its owner, or to abort it: synod transacti
 export const REPLICATION_FACTOR_DEFAULT = 3
 export const REPLICATION_FACTOR_MAX = 7
 
+/** The brokers of one partition. It has `learners` only during a `change`, and none is in `replicas`. */
 export interface PartitionPlacement {
   readonly partition: number
   readonly group: GroupId
@@ -65,6 +66,7 @@ export interface PlacementChange {
   readonly phase: 'learning' | 'switching'
 }
 
+/** `partitions[n]` is partition n. Until a topic is deleted, it keeps its `id` and loses no partition. */
 export interface Topic extends History {
   readonly id: TopicId
   readonly name: string

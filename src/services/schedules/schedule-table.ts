@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { addToSum } from '../../base/collections.ts'
 import type { GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
 import { accountName, Quota, type Account } from '../transactions/machine/quota.ts'
 import { HeldSchedules, type Hold } from './held-schedules.ts'
 import { SCHEDULE_LIMITS, type DuePosition } from './port/schedules.ts'
@@ -18,6 +19,10 @@ const HAS_ENDED = -1
 type NameRow = readonly [hashHigh: number, hashLow: number, dueMs: number, offset: number, charge: number]
 type EndRow = readonly [forgetAtMs: number, offset: number, hashHigh: number, hashLow: number]
 
+/**
+ * The indexes of one topic. Each pending schedule in `byName` is in either `byDue` or `held`, and counts once
+ * in `counts`. Each ended one is in `ends`, where its row stays even if the name is reused.
+ */
 interface TopicRows {
   readonly byName: SortedRows<NameRow>
   /** The pending schedules by due time, except those held back by their owner's rights or rate limit. */
@@ -144,7 +149,9 @@ export class ScheduleTable {
   forgetOldEnds(nowMs: number): void {
     for (const [topic, rows] of this.#topics) {
       while ((rows.ends.first?.[0] ?? Infinity) <= nowMs) this.#forgetOldest(rows)
-      if (rows.byName.size + rows.ends.size === 0) this.#topics.delete(topic)
+      if (rows.byName.size + rows.ends.size > 0) continue
+      invariant(rows.byDue.size + rows.held.size === 0, 'Each pending schedule is indexed by its name.')
+      this.#topics.delete(topic)
     }
   }
 

@@ -1,4 +1,5 @@
 import { firstIndex } from '../../base/collections.ts'
+import { invariant } from '../../base/invariant.ts'
 
 const CHUNK_ROWS_MAX = 256
 
@@ -38,11 +39,11 @@ export class SortedRows<Row extends readonly [number, number, ...number[]]> {
     return chunk.slice(at, at + this.#width) as unknown as Row
   }
 
-  /** The key must exist. */
   delete(first: number, second: number): void {
     this.size--
     const [index, at] = this.#find(first, second)
-    const chunk = this.#chunks[index]!
+    const chunk = this.#chunks[index]
+    invariant(chunk?.[at] === first && chunk[at + 1] === second, 'Only a row that exists is deleted.')
     chunk.splice(at, this.#width)
     if (chunk.length === 0) this.#chunks.splice(index, 1)
   }

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.ts'
 import type { PartitionClaim } from '../port/groups.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
@@ -65,6 +66,7 @@ export class GroupMembership {
         if (stopsAt > state.now) this.#partitions.block(partition, holderName(leaving), stopsAt)
         else this.#partitions.free(partition)
       }
+      invariant(member.partitions.size === 0, 'A member that has left owns no partition.')
       state.removeMember(member)
       this.#partitions.unbalanced.add(group)
     }

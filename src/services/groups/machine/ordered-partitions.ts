@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.ts'
 import { UNTRIED } from './open-records.ts'
 import {
   backoffMs,
@@ -48,6 +49,7 @@ export class OrderedPartitions {
   }
 
   assign(partition: GroupPartition, member: StoredMember): void {
+    invariant(this.isFree(partition), 'Only a free partition gets an owner.')
     partition.owner = member.name
     member.partitions.add(partition)
     partition.group.counters.moves++
@@ -70,6 +72,7 @@ export class OrderedPartitions {
 
   /** Call it when a transaction with a staged ack or offset for this partition ends. Frees the partition if nothing else holds it. */
   unstage(partition: GroupPartition): void {
+    invariant(partition.stagedCount > 0, 'A staged ack or offset ends once.')
     partition.stagedCount--
     this.#state.changed.add(partition.group)
     if (this.isFree(partition)) this.free(partition)

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.ts'
 import type { RecordId } from '../port/status.ts'
 import { countInRuns, type Results, type SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
@@ -135,7 +136,8 @@ export class QueueRecords {
       )
       if (isTrimmed) state.countLost(group, 1)
       if (record.state !== 'running') continue
-      const delivery = state.deliveries.get(record.delivery)!
+      const delivery = state.deliveries.get(record.delivery)
+      invariant(delivery !== undefined, 'A running record has a delivery.')
       if (!taken.has(delivery)) taken.set(delivery, recordsInRuns(delivery.taken ?? []))
       taken.get(delivery)!.push(id)
     }

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.ts'
 import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RecordRun } from './commands.ts'
@@ -92,6 +93,7 @@ export class ShardState {
   }
 
   addGroup(group: ConsumerGroup): void {
+    invariant(this.find(group.topicId, group.name) === undefined, 'A topic has one group of each name.')
     this.named.set(group.name, (this.named.get(group.name) ?? new Set<ConsumerGroup>()).add(group))
     this.groups.set(group.id, group)
     const named = this.topics.get(group.topicId) ?? new Map<string, ConsumerGroup>()
@@ -100,6 +102,7 @@ export class ShardState {
   }
 
   removeGroup(group: ConsumerGroup): void {
+    invariant(!group.isDeleted, 'A group is removed once.')
     for (const delivery of group.deliveries.values()) this.removeDelivery(delivery)
     for (const member of group.members.values()) this.removeMember(member)
     for (const partition of group.partitions) {
@@ -109,6 +112,11 @@ export class ShardState {
       this.deadlines.delete(partition)
       this.#markDirty(partition, false)
     }
+    invariant(
+      group.open === 0 && group.running === 0 && group.parked === 0,
+      "A group's counts match its records.",
+    )
+    invariant(group.backlogCount === 0, "A group's count matches its backlogs.")
     this.totals.partitions -= group.partitions.length
     this.groups.delete(group.id)
     const named = this.topics.get(group.topicId)!
@@ -132,6 +140,7 @@ export class ShardState {
   }
 
   addMember(member: StoredMember): void {
+    invariant(!member.group.members.has(member.name), 'A group has one member of each name.')
     member.group.members.set(member.name, member)
     this.totals.members++
     this.save(member)
@@ -175,6 +184,7 @@ export class ShardState {
   addBacklog(backlog: Backlog): void {
     const { group, key } = backlog
     const partition = group.partitions[backlog.partition]!
+    invariant(partition.backlogs?.has(key) !== true, 'A key has one backlog in a partition.')
     partition.backlogs = (partition.backlogs ?? new Map<number, Backlog>()).set(key, backlog)
     group.backlogCount++
     this.totals.backlogs++
@@ -184,8 +194,9 @@ export class ShardState {
   removeBacklog(backlog: Backlog): void {
     const { group, key } = backlog
     const partition = group.partitions[backlog.partition]!
-    partition.backlogs!.delete(key)
-    if (partition.backlogs!.size === 0) partition.backlogs = undefined
+    invariant(partition.backlogs?.get(key) === backlog, 'Only the current backlog of a key is removed.')
+    partition.backlogs.delete(key)
+    if (partition.backlogs.size === 0) partition.backlogs = undefined
     group.backlogCount--
     this.totals.backlogs--
     this.#markDirty(backlog, false)

@@ -14,6 +14,12 @@ export const REQUESTS_REMEMBERED = 8
 /** The start of `createRequest` in a group that a Kafka consumer has created. */
 export const CREATE_REQUEST_PREFIX = 'kafka '
 
+/**
+ * A consumer group of one topic. No other group has the same `topicId` and `name`.
+ * - `open` counts the `records` of all partitions, of which `running` are leased and `parked` are parked.
+ *   `backlogCount` counts their `backlogs`.
+ * - Only an ordered group has `members`. Only a queue has running records and backlogs.
+ */
 export interface ConsumerGroup {
   readonly kind: 'group'
   readonly id: number
@@ -64,6 +70,14 @@ export interface ConsumerGroup {
   readonly counters: GroupCounters
 }
 
+/**
+ * A group's progress in one partition.
+ * - In a queue, each running record names a delivery that exists. `releaseBy` is set only with `seekTo`.
+ * - An ordered partition has at most one holder: `owner`, the delivery `fence`, or `formerHolder`. It gets
+ *   another only when it has none, and `stagedCount` is 0.
+ * - `owner` names a member of the group, and only that member has the partition in its `partitions`.
+ * - `next` may be below `start`, because a holder can still finish trimmed records.
+ */
 export interface GroupPartition {
   readonly kind: 'partition'
   readonly group: ConsumerGroup

@@ -1,5 +1,6 @@
 import { struct, u64 } from '../../../base/codec/layout.ts'
 import { firstIndex } from '../../../base/collections.ts'
+import { invariant } from '../../../base/invariant.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
@@ -119,7 +120,13 @@ export class PartitionTransactions {
 
   /** Ends a transaction, and remembers its offsets if it was aborted. Only `Participation` calls this. */
   finish({ producerId, held }: OpenTransaction<Span>, isCommit: boolean): void {
-    if (held.first === this.firstOpenOffset) this.#findFirstOpen()
+    if (held.first === this.firstOpenOffset) {
+      this.#findFirstOpen()
+      invariant(
+        this.firstOpenOffset > held.first,
+        'The high watermark rises when the oldest transaction ends.',
+      )
+    }
     if (isCommit) return
     const aborted = { producerId, first: held.first, end: held.end }
     this.#aborted.set(aborted.first, aborted)
@@ -138,6 +145,7 @@ export class PartitionTransactions {
 
   #index(aborted: Aborted): void {
     const spans = this.#abortedByProducer.get(aborted.producerId)
+    invariant(aborted.first >= (spans?.at(-1)?.end ?? 0), "A producer's aborted spans do not overlap.")
     if (spans === undefined) this.#abortedByProducer.set(aborted.producerId, [aborted])
     else spans.push(aborted)
   }

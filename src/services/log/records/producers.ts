@@ -1,4 +1,5 @@
 import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import { invariant } from '../../../base/invariant.ts'
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { StateTable } from './state-table.ts'
 
@@ -20,7 +21,11 @@ interface RememberedBatch {
   readonly checksum: number
 }
 
-/** What a partition remembers about one producer, to detect duplicates. Immutable. */
+/**
+ * What a partition remembers about one producer, to detect duplicates. Immutable.
+ * - `epoch` never falls, and a new epoch replaces all `batches`.
+ * - `lastSeq` is that of the last batch. `storedSeq`, if set, is at least as high.
+ */
 export interface ProducerState {
   readonly epoch: number
   readonly lastSeq: number
@@ -153,6 +158,7 @@ export function afterAppend(
   claim: ProducerClaim,
   position: { readonly slot: number; readonly baseOffset: number | undefined; readonly appendedAtMs: number },
 ): ProducerState {
+  invariant(state === undefined || claim.epoch >= state.epoch, "A producer's epoch never falls.")
   const lastSeq = claim.gaps === true ? claim.seq : seqAfter(claim, claim.recordCount - 1)
   const { baseOffset, appendedAtMs } = position
   const batch = { firstSeq: claim.seq, lastSeq, baseOffset, appendedAtMs, checksum: claim.checksum }

@@ -41,8 +41,11 @@ export type AppliedBatch =
 const CONTROL: AppliedBatch = { kind: 'control' }
 
 /**
- * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/explanation/protocol-leaders.md#deduplication).
- * Its state depends only on the log. The records themselves stay in the log.
+ * The state machine of one partition. It assigns consecutive offsets and detects duplicates
+ * (docs/explanation/protocol-leaders.md#deduplication). Its state depends only on the log. The records
+ * themselves stay in the log.
+ * - `logStart <= stableOffset <= nextOffset`, and none of them falls.
+ * - `restoredBelow <= stableOffset`. `LogBounds.assertOrder` checks the order of all bounds.
  */
 export class RecordMachine extends RowMachine<AppliedBatch> implements DuplicateView {
   readonly timeSteps = new TimeSteps(this.stored)
@@ -227,6 +230,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     const { from, next, stamps } = segment
     if (from !== this.#nextOffset || !this.takesCopies)
       return { kind: 'offset-mismatch', highWatermark: this.#nextOffset }
+    invariant(this.stableOffset === from, 'A log that takes copies has no open transaction.')
     const beforeMs = this.#lastAppendedAtMs
     const appendedAtMs = nextAppendTime(beforeMs, segment.lastMs ?? beforeMs)
     if (appendedAtMs < beforeMs) this.#stepBack(appendedAtMs)

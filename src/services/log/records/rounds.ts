@@ -1,5 +1,6 @@
 import { struct, u32, u64 } from '../../../base/codec/layout.ts'
 import { firstIndex } from '../../../base/collections.ts'
+import { invariant } from '../../../base/invariant.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { committedBatch } from './committed-batch.ts'
@@ -29,6 +30,11 @@ interface RoundStart {
   readonly lastAppendedAtMs: number
 }
 
+/**
+ * The last completed round (`active`), and the round that has begun since (`unfinished`), if any.
+ * - `compactedBelow <= active.below`, and an unfinished round covers at least the same offsets.
+ * - `active.slot <= freeThrough`, which is the last slot that replicas may free.
+ */
 interface State extends CompactionProgress {
   readonly active: RoundStart
   readonly unfinished: RoundStart
@@ -166,6 +172,7 @@ export class Rounds {
     const { round, batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs } = step
     const { unfinished, copiedAtOffset } = this.state
     if (!this.#isUnfinished(round) || batchCount !== this.#unfinished.length) return
+    invariant(unfinished.below >= this.state.active.below, 'A round covers the offsets of the one before.')
     this.#forget(this.#survivors)
     this.#setSurvivors(this.#unfinished.splice(0))
     this.#state.set({

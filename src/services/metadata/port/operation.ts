@@ -91,7 +91,10 @@ export interface PlannedMove {
 
 export type OperationState = 'running' | 'done' | 'failed' | 'cancelled'
 
-/** A long-running operation in the metadata. Its steps are partitions, brokers, or the phases of a move. */
+/**
+ * A long-running operation in the metadata. Its steps are partitions, brokers, or the phases of a move.
+ * `endedAtMs` is set when `state` leaves `running`, and no field changes after that.
+ */
 export interface Operation {
   readonly id: string
   readonly subject: OperationSubject

@@ -24,7 +24,13 @@ export interface Unfinished {
   readonly isCommit?: boolean | undefined
 }
 
-/** What a shard knows about one transactional id or idempotency key. It is immutable, and stored as JSON. */
+/**
+ * What a shard knows about one transactional id or idempotency key. It is immutable, and stored as JSON.
+ * - `unfinished` is the transaction `serial`. It is first open, then decided (`isCommit`), and is removed
+ *   once its markers are applied. It skips no step, and its decision never changes.
+ * - An id with an `unfinished` transaction neither expires nor is evicted, and cannot begin another.
+ * - `epoch` exceeds `EPOCH_MAX` only after an abort that fenced the producer. No transaction is open then.
+ */
 export interface IdState extends ProducerEpoch {
   readonly id: string
   /** The account that is charged for this id's memory. */

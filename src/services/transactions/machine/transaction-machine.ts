@@ -1,5 +1,6 @@
 import { u64 } from '../../../base/codec/layout.ts'
 import type { GroupId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
 import { Cell, RowMachine } from '../../../replication/replica/row-machine.ts'
 import { ENTRY_KIND, type Entry } from '../../../replication/replica/state-machine.ts'
 import { readCommands } from '../../../replication/shards/command-entries.ts'
@@ -128,6 +129,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
 
   /** Aborts without the producer's request, and raises its epoch. Otherwise it would commit its remaining work as a new transaction. */
   #abortUnasked(state: IdState, outcome: Outcome): Verdict {
+    invariant(state.epoch <= EPOCH_MAX, 'An open transaction leaves an epoch to fence its producer.')
     const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
     return this.#save({ ...this.#decide(state, outcome), ...fenced })
   }
@@ -215,6 +217,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
 
   /** Adds participants and groups to the open transaction, and begins one if none is open. */
   #add(state: IdState, wanted: readonly GroupId[], wantedGroups?: readonly string[]): Verdict {
+    invariant(!isEnding(state), 'A decided transaction gains no participants.')
     const { producerId, timeoutMs } = state
     const open = state.unfinished ?? {
       producerId,
@@ -279,8 +282,9 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
   }
 
   #decide(state: IdState, outcome: Outcome): IdState {
+    invariant(isOpen(state), 'Only an open transaction is decided.')
     this.#decided.push({ serial: state.serial, outcome })
-    return { ...state, unfinished: { ...state.unfinished!, isCommit: outcome === 'committed' } }
+    return { ...state, unfinished: { ...state.unfinished, isCommit: outcome === 'committed' } }
   }
 
   /** Whether the new state fits the caller's quota. If necessary, it first evicts that caller's long-idle transactional ids. */
@@ -291,6 +295,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     while (bytes > 0 && !ids.quota.fits(state.account, bytes)) {
       const idle = ids.longestIdle(state.account)
       if (idle === undefined || this.#wallMs - idle.usedAtMs < EVICTABLE_MS) return false
+      invariant(idle.unfinished === undefined, 'An id with a transaction is not evicted.')
       if (idle.id === state.id) this.#save(idle)
       else ids.delete(idle.id)
     }
@@ -298,6 +303,14 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
   }
 
   #save(state: IdState): ProducerGrant {
+    const before = this.get(state.id)
+    if (before?.unfinished !== undefined) {
+      invariant(state.serial === before.serial, 'An id has one transaction at a time.')
+      const { isCommit } = before.unfinished
+      if (state.unfinished === undefined)
+        invariant(isCommit !== undefined, 'Only a decided transaction ends.')
+      else invariant(isCommit === undefined || isCommit === state.unfinished.isCommit, 'A decision is final.')
+    }
     this.#ids.set(state.id, { ...state, usedAtMs: this.#wallMs })
     return granted(state)
   }

@@ -1,3 +1,4 @@
+import { invariant } from '../../../../base/invariant.ts'
 import {
   isKafkaRejection,
   type ClassicJoin,
@@ -99,8 +100,10 @@ export class ClassicGroups {
   }
 
   deadlinePassed(group: KafkaGroup): void {
-    if (group.phase === 'joining') this.#advanceRound(group)
-    else this.remove(group, [group.members.get(group.leader)!])
+    if (group.phase === 'joining') return this.#advanceRound(group)
+    const leader = group.members.get(group.leader)
+    invariant(leader !== undefined, 'The leader of a generation is one of its members.')
+    this.remove(group, [leader])
   }
 
   #checkJoin(name: string, join: ClassicJoin, former: ClassicMember | undefined): KafkaRejection | undefined {

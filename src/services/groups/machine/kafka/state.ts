@@ -1,4 +1,5 @@
 // What a shard stores about Kafka's groups besides their offsets. The conventions of ../state.ts apply.
+import { invariant } from '../../../../base/invariant.ts'
 import { DeadlineHeap } from '../../../../base/time/deadline-heap.ts'
 import type { ConsumerProfile } from '../../port/kafka-consumers.ts'
 import type { KafkaGroupSettings } from '../../port/kafka-settings.ts'
@@ -15,6 +16,12 @@ const BYTES_OF_SMALL_GROUP = 64 * 1024
 /** The overhead that each stored string adds to the byte budget, besides its characters. */
 const STRING_BYTES = 16
 
+/**
+ * The membership of one `group.id`, across its topics.
+ * - The group has either `members` or `consumers`, as `protocol` says. `bytes` is the sum of their sizes.
+ * - With `members`, `dueAt` is set unless the phase is `stable`, and `leader` names one of them unless the
+ *   phase is `joining`.
+ */
 export interface KafkaGroup {
   readonly kind: 'kafkaGroup'
   readonly id: number
@@ -60,7 +67,7 @@ export interface ClassicMember extends ClassicProfile {
 /** A partition of an ordered group, and the epoch in which a member got it. */
 export type Holding = readonly [group: number, partition: number, since: number]
 
-/** A member of KIP-848 or of a share group. */
+/** A member of KIP-848 or of a share group. It has `previousEpoch <= epoch <= group.generation`. */
 export interface KafkaConsumer extends KafkaMemberId {
   readonly kind: 'consumer'
   readonly group: KafkaGroup
@@ -159,8 +166,8 @@ export class KafkaState {
     this.save(group)
   }
 
-  /** The group must have no members. */
   removeGroup(group: KafkaGroup): void {
+    invariant(!hasKafkaMembers(group), 'Only an empty Kafka group is removed.')
     this.groups.delete(group.name)
     this.byId.delete(group.id)
     this.deadlines.delete(group)
@@ -175,24 +182,33 @@ export class KafkaState {
   }
 
   addMember(member: ClassicMember): void {
+    invariant(member.group.consumers.size === 0, 'The members of a Kafka group use one protocol.')
+    invariant(!member.group.members.has(member.member), 'Each classic member has its own member id.')
     member.group.members.set(member.member, member)
     this.#count(member, 1)
     this.save(member)
   }
 
   removeMember(member: ClassicMember): void {
+    invariant(member.group.members.get(member.member) === member, 'Only a current member is removed.')
     member.group.members.delete(member.member)
     this.#count(member, -1)
     this.#markDirty(member, false)
   }
 
   addConsumer(consumer: KafkaConsumer): void {
+    invariant(consumer.group.members.size === 0, 'The members of a Kafka group use one protocol.')
+    invariant(!consumer.group.consumers.has(consumer.member), 'Each consumer has its own member id.')
     consumer.group.consumers.set(consumer.member, consumer)
     this.#total(consumer.group, consumerBytes(consumer), 1)
     this.save(consumer)
   }
 
   removeConsumer(consumer: KafkaConsumer): void {
+    invariant(
+      consumer.group.consumers.get(consumer.member) === consumer,
+      'Only a current consumer is removed.',
+    )
     consumer.group.consumers.delete(consumer.member)
     this.#total(consumer.group, consumerBytes(consumer), -1)
     this.#markDirty(consumer, false)

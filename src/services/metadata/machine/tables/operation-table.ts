@@ -100,6 +100,8 @@ export class OperationTable extends JsonTable<string, OperationEntry> {
   }
 
   protected override reindex(before: OperationEntry | undefined, after: OperationEntry | undefined): void {
+    if (before !== undefined && after !== undefined)
+      invariant(before.operation.state === 'running', 'An operation that has ended never changes.')
     if (after?.operation.state === 'running') this.#running.set(after.operation.id, after.operation)
     else if (before !== undefined) this.#running.delete(before.operation.id)
   }

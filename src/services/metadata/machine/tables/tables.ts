@@ -1,4 +1,5 @@
 import type { BrokerId } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
 import type { PartitionPlacement } from '../../../../base/topic.ts'
 import { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { MetadataEvent } from '../outcomes.ts'
@@ -12,6 +13,7 @@ import { OperationTable } from './operation-table.ts'
 import { RequestHistory } from './request-history.ts'
 import { TopicTable } from './topic-table.ts'
 
+/** The id of a formed cluster never changes. Each group and operation has an id below its counter here. */
 interface ClusterEntry {
   /** Empty until the cluster is formed. */
   readonly clusterId: string
@@ -84,6 +86,9 @@ export class Tables {
   }
 
   set cluster(entry: ClusterEntry) {
+    const { clusterId, nextGroup, nextOperation } = this.cluster
+    invariant(clusterId === '' || entry.clusterId === clusterId, 'A cluster keeps its id.')
+    invariant(entry.nextGroup >= nextGroup && entry.nextOperation >= nextOperation, 'Ids are never reused.')
     this.#cluster.put(entry)
   }
 

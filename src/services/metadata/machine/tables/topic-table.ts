@@ -143,6 +143,11 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   }
 
   protected override reindex(before: TopicEntry | undefined, after: TopicEntry | undefined): void {
+    if (before !== undefined && after !== undefined) {
+      invariant(after.topic.id === before.topic.id, 'A topic is deleted before its name is reused.')
+      invariant(after.topic.revision >= before.topic.revision, "A topic's revision never falls.")
+      invariant(after.topic.partitions.length >= before.topic.partitions.length, 'A topic never shrinks.')
+    }
     if (before !== undefined) {
       this.#count(before, -1)
       if (after === undefined) this.#names.splice(this.#lowerBound(before.topic.name), 1)
