@@ -39,7 +39,8 @@ x-broker: &broker
   depends_on:
     setup: { condition: service_completed_successfully }
   healthcheck:
-    test: [CMD, node, -e, "fetch('http://127.0.0.1:9090/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
+    # The script has no spaces, because podman would split it there.
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:9090/readyz').then((r)=>process.exit(r.ok?0:1))"]
     interval: 5s
     start_period: 5m
 
