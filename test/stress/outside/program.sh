@@ -21,6 +21,7 @@ case $name in
   promtool) debian=prometheus ;;
   syslog-ng) debian='syslog-ng-core syslog-ng-mod-http syslog-ng-mod-rdkafka' ;;
   initdb) debian=postgresql ;;
+  podman) debian='podman crun netavark aardvark-dns iptables' ;;
   ip) debian=iproute2 ;;
   nft) debian=nftables ;;
   mkfs.ext4) debian=e2fsprogs ;;

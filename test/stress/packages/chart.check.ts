@@ -11,7 +11,7 @@ import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { assertCleanStop, assertClosedAndWorking, fetchCommand } from './closed-cluster.ts'
-import { Containers, standInImage } from './containers.ts'
+import { Containers } from './containers.ts'
 import { variablesOf, volumeFolder, type Data, type PodSpec } from './pod.ts'
 import { outputOf, PATIENCE_MS } from './processes.ts'
 import { check, pythonTool } from './tools.ts'
@@ -191,7 +191,7 @@ check(
     const ids = ['1', '2', '3']
     const nameOf = (id: string): string => `${metadata.name}-${id}.${spec.serviceName}.shop.svc`
     const hosts = new Map(ids.map((id) => [id, [nameOf(id), ...(id === '2' ? ['log.shop.svc'] : [])]]))
-    const containers = await Containers.open(t, standInImage(t), hosts)
+    const containers = await Containers.open(t, hosts)
 
     const projected = volumeFolder(t, spec.template.spec.volumes[0]!, resources)
     const claims = new Map(ids.map((id) => [id, volumeFolder(t, { name: 'data' }, [])]))
@@ -231,11 +231,8 @@ check(
     const firstKey = /-- (synod api-key create .*) >/.exec(notes)![1]!.split(' ')
     const client = (command: readonly string[]) =>
       run('1', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.crt' })
-    await assertClosedAndWorking(
-      client,
-      ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`],
-      () => run('1', firstKey),
-      { archive: true },
+    await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
+      run('1', firstKey),
     )
     const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
     assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 API key/)

@@ -3,7 +3,7 @@ import { within } from '../../support/eventually.ts'
 import { mainPidOf } from './containers.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, type Started } from './processes.ts'
 
-/** Starts a command in a container that can reach the cluster and trusts its CA. */
+/** Starts a command that can reach the cluster and trusts its CA. */
 export type RunClient = (command: readonly string[]) => Started
 
 /** A command that prints the status and the body of a response. */
@@ -13,23 +13,22 @@ export function fetchCommand(url: string, init: RequestInit = {}): string[] {
 }
 
 /**
- * The cluster is closed before it has a key. With the first key, a record written at one URL can be read at the other. `config` is for the
- * topic: brokers accept `archive` only if they share a writable target.
+ * The cluster is closed to clients without a key. With the first key, a record written at one URL can be read at the other.
+ * The topic has `archive`, which brokers accept only if they share a writable target.
  */
 export async function assertClosedAndWorking(
   run: RunClient,
   [writeUrl, readUrl]: readonly [string, string],
-  createApiKey: () => Started | Promise<Started>,
-  config: object = {},
+  createApiKey: () => Started,
 ): Promise<void> {
   const send = (url: string, path: string, init: RequestInit): Promise<string> =>
     outputOf(run(fetchCommand(`${url}/v1/topics/orders${path}`, init)))
   assert.match(await send(writeUrl, '', { method: 'PUT' }), /^401 /)
-  const output = await outputOf(await createApiKey())
+  const output = await outputOf(createApiKey())
   assert.match(output, /^synod_key_\w+\n$/)
   const headers = { Authorization: `Bearer ${output.trim()}`, 'Content-Type': 'application/json' }
   const topic = await within(PATIENCE_MS, async () => {
-    const answer = await send(writeUrl, '', { method: 'PUT', headers, body: JSON.stringify({ config }) })
+    const answer = await send(writeUrl, '', { method: 'PUT', headers, body: '{"config":{"archive":true}}' })
     assert.match(answer, /^20[01] /)
     return answer
   })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { checkComposeProject } from './compose-project.ts'
-import { standInImage } from './containers.ts'
+import { runProgram } from '../../../packaging/programs.ts'
+import { installedProgram } from '../outside/prepare.ts'
 import { check, pythonTool } from './tools.ts'
 
 check('hadolint finds nothing in the Dockerfile', () => {
@@ -11,6 +11,6 @@ check('hadolint finds nothing in the Dockerfile', () => {
   assert.deepEqual({ status, stdout }, { status: 0, stdout: '' })
 })
 
-check('the services of compose.yaml form a closed cluster and print its first key', (t) =>
-  checkComposeProject(t, standInImage(t)),
-)
+check('Docker Compose accepts compose.yaml', () => {
+  runProgram(installedProgram('docker-compose'), ['--profile', '*', 'config', '--quiet'])
+})

@@ -14,12 +14,9 @@ export interface Mount {
   readonly isReadOnly: boolean
 }
 
-export interface Image {
+interface Image {
   readonly root: string
   readonly mounts: readonly Mount[]
-  readonly path: string
-  readonly entrypoint: readonly string[]
-  readonly command: readonly string[]
 }
 
 export interface Container {
@@ -33,8 +30,8 @@ export interface Container {
 /** The user of the Dockerfile. */
 export const USER_ID = 10_001
 
-/** Replaces the built image in the quick checks: the npm package and the image's Node, on this machine's system files. */
-export function standInImage(t: TestContext): Image {
+/** Replaces the built image: the npm package and the image's Node, on this machine's system files. */
+function standInImage(t: TestContext): Image {
   const root = join(tempDir(t), 'root')
   mkdirSync(join(root, 'opt/bin'), { recursive: true })
   runProgram('tar', ['-xzf', npmTarball(), '-C', join(root, 'opt')])
@@ -44,7 +41,7 @@ export function standInImage(t: TestContext): Image {
     statSync(path, { throwIfNoEntry: false }),
   )
   const mounts = system.map((path) => ({ source: path, target: path, isReadOnly: true }))
-  return { root, mounts, path: '/opt/bin:/usr/bin:/bin', entrypoint: ['synod'], command: ['serve'] }
+  return { root, mounts }
 }
 
 /**
@@ -58,21 +55,17 @@ export class Containers {
   /** The pid of the process that keeps each host's namespace alive. */
   readonly #holders = new Map<string, number>()
 
-  private constructor(t: TestContext, image: Image) {
+  private constructor(t: TestContext) {
     this.#t = t
-    this.#image = image
+    this.#image = standInImage(t)
     this.#hostsFile = join(tempDir(t), 'hosts')
   }
 
   /** `hosts` maps each host to the DNS names that resolve to it. */
-  static async open(
-    t: TestContext,
-    image: Image,
-    hosts: ReadonlyMap<string, readonly string[]>,
-  ): Promise<Containers> {
+  static async open(t: TestContext, hosts: ReadonlyMap<string, readonly string[]>): Promise<Containers> {
     requireRoot()
     const ip = installedProgram('ip')
-    const containers = new Containers(t, image)
+    const containers = new Containers(t)
     const hold = async (): Promise<number> => {
       const holder = start(t, ['unshare', '--net', 'sh', '-c', 'echo ready; exec cat'])
       await printed(holder, /ready/)
@@ -114,7 +107,7 @@ export class Containers {
   }
 
   start({ host, command, env, mounts }: Container): Started {
-    const { root, path } = this.#image
+    const { root } = this.#image
     const hosts = { source: this.#hostsFile, target: '/etc/hosts', isReadOnly: true }
     const devices = { source: '/dev', target: '/dev', isReadOnly: false }
     const mounting = [...this.#image.mounts, hosts, devices, ...mounts].map(
@@ -133,7 +126,9 @@ export class Containers {
       `mount -t proc proc '${root}/proc'`,
       `exec chroot --userspec=${USER_ID}:${USER_ID} '${root}' /usr/bin/env -i "$@"`,
     ]
-    const variables = Object.entries({ PATH: path, ...env }).map(([name, value]) => `${name}=${value}`)
+    const variables = Object.entries({ PATH: '/opt/bin:/usr/bin:/bin', ...env }).map(
+      ([name, value]) => `${name}=${value}`,
+    )
     const namespaces = [...this.entering(host), 'unshare', '--mount', '--pid', '--fork']
     return start(this.#t, [...namespaces, 'sh', '-ec', script.join('\n'), 'sh', ...variables, ...command])
   }

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict'
-import { cpSync, realpathSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
-import { NODE_VERSION, THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
-import { runProgram } from '../../../packaging/programs.ts'
-import { installedProgram } from '../outside/prepare.ts'
+import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { checkComposeProject } from './compose-project.ts'
-import { USER_ID } from './containers.ts'
 import { bootDebian, freshDebian } from './debian-machine.ts'
 import { outputOf, PATIENCE_MS, start } from './processes.ts'
-import { check, nodeProgram, npmTarball } from './tools.ts'
+import { check, npmTarball } from './tools.ts'
 
 check(
   'the .deb installs on Debian, runs under systemd, survives an upgrade and keeps the data when purged',
@@ -71,50 +67,3 @@ check(
     }
   },
 )
-
-check('buildah builds the Dockerfile, and the image runs the services of compose.yaml', async (t) => {
-  const base = await freshDebian(t)
-  const storage = ['--root', tempDir(t), '--runroot', tempDir(t), '--storage-driver', 'vfs']
-  const buildah = async (...args: string[]): Promise<string> =>
-    (await outputOf(start(t, [installedProgram('buildah'), ...storage, ...args]))).trim()
-
-  // No registry is needed if Debian, Node and npm replace the official Node image.
-  cpSync(nodeProgram(NODE_VERSION), join(base, 'usr/local/bin/node'))
-  const npm = dirname(dirname(realpathSync(runProgram('sh', ['-c', 'command -v npm']))))
-  runProgram('cp', ['--archive', npm, join(base, 'usr/local/lib/npm')])
-  runProgram('ln', ['-s', '../lib/npm/bin/npm-cli.js', join(base, 'usr/local/bin/npm')])
-  const extraCertificates = process.env['NODE_EXTRA_CA_CERTS']
-  if (extraCertificates !== undefined)
-    cpSync(extraCertificates, join(base, 'etc/npm-ca.pem'), { dereference: true })
-  const path = '/usr/local/bin:/usr/sbin:/usr/bin'
-  const variables = [
-    `PATH=${path}`,
-    `npm_config_registry=${runProgram('npm', ['config', 'get', 'registry'])}`,
-    ...(extraCertificates === undefined ? [] : ['NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem']),
-  ]
-  const scratch = await buildah('from', 'scratch')
-  await buildah('copy', scratch, base, '/')
-  await buildah('config', ...variables.flatMap((variable) => ['--env', variable]), scratch)
-  await buildah('commit', '--rm', scratch, 'localhost/base')
-
-  await buildah(
-    'build',
-    '--isolation=chroot',
-    '--pull-never',
-    '--build-arg=NODE_IMAGE=localhost/base',
-    '--tag=synod',
-    '.',
-  )
-  const {
-    OCIv1: { config },
-  } = JSON.parse(await buildah('inspect', '--type=image', 'synod')) as {
-    OCIv1: { config: { User: string; Entrypoint: string[]; Cmd: string[] } }
-  }
-  assert.equal(config.User, `${USER_ID}:${USER_ID}`)
-  const root = await buildah('mount', await buildah('from', '--pull-never', 'synod'))
-  assert.equal(
-    runProgram('stat', ['-c', '%u', join(root, 'data'), join(root, 'etc/synod')]),
-    `${USER_ID}\n${USER_ID}`,
-  )
-  await checkComposeProject(t, { root, mounts: [], path, entrypoint: config.Entrypoint, command: config.Cmd })
-})

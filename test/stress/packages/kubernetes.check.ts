@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { buildHelmChart } from '../../../packaging/helm-chart.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { Containers, standInImage } from './containers.ts'
+import { Containers } from './containers.ts'
 import { CONTROL, ControlPlane, SLOW_MS } from './control-plane.ts'
 import { isReady, Kubelet, OBJECTS } from './kubelet.ts'
 import { NAMESPACE } from './pod.ts'
@@ -16,7 +16,7 @@ check(
   'on a real control plane, no upgrade stops writes, and brokers without volumes form no cluster',
   async (t) => {
     const hosts = new Map(IDS.map((id) => [id, [`log-${id}.log-brokers.${NAMESPACE}.svc`]])).set(CONTROL, [])
-    const containers = await Containers.open(t, standInImage(t), hosts)
+    const containers = await Containers.open(t, hosts)
     const plane = await ControlPlane.start(t, containers)
     for (const host of hosts.keys()) {
       const labels = { 'topology.kubernetes.io/zone': `zone-${host}` }

@@ -10,7 +10,7 @@ import { installedProgram } from '../outside/prepare.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { Containers, standInImage } from './containers.ts'
+import { Containers } from './containers.ts'
 import { bootDebian, freshDebian, type Machine } from './debian-machine.ts'
 import { check, npmTarball } from './tools.ts'
 
@@ -41,7 +41,7 @@ interface Laptop {
 async function withMachines(t: TestContext, body: (laptop: Laptop) => Promise<void>): Promise<void> {
   const containers = await Containers.open(
     t,
-    standInImage(t),
+
     new Map([...ADDRESSES, LAPTOP].map((host) => [host, []])),
   )
   const [home, tools, out] = [tempDir(t), tempDir(t), tempDir(t)]

@@ -7,6 +7,8 @@ import { installedProgram } from '../../stress/outside/prepare.ts'
 
 const INSIDE = 'IN_PRIVATE_NAMESPACES'
 const UNSHARE_FLAGS = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
+/** The start of a command that runs in new namespaces. With the parent-death signal, they end even if this process is killed. */
+export const PRIVATELY = ['setpriv', '--pdeathsig', 'KILL', 'unshare', ...UNSHARE_FLAGS] as const
 
 /** The bridge that connects the program with all hosts. */
 export const BRIDGE = 'hub'
@@ -56,9 +58,8 @@ export async function enterPrivateNamespaces(programs: readonly string[] = []): 
   const folders = ['ip', 'nft', ...programs].map((name) => dirname(installedProgram(name)))
   const env = { ...process.env, PATH: [process.env['PATH'], ...new Set(folders)].join(':'), [INSIDE]: '1' }
   const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
-  // With the parent-death signal, the namespaces end even if this process is killed.
-  const args = ['--pdeathsig', 'KILL', 'unshare', ...UNSHARE_FLAGS, ...program]
-  const [code] = (await once(spawn('setpriv', args, { stdio: 'inherit', env }), 'exit')) as [number | null]
+  const [setpriv, ...args] = [...PRIVATELY, ...program]
+  const [code] = (await once(spawn(setpriv, args, { stdio: 'inherit', env }), 'exit')) as [number | null]
   process.exit(code ?? 1)
 }
 
