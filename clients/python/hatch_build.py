@@ -3,6 +3,7 @@
 An sdist contains the result, so building from one needs neither the document nor the generator.
 """
 
+import json
 import shutil
 import subprocess
 import sys
@@ -25,7 +26,7 @@ class GenerateApi(BuildHookInterface):
         if IS_SDIST:
             return
         with TemporaryDirectory() as folder:
-            document, output = Path(folder, "openapi.yaml"), Path(folder, "generated")
+            document, output = Path(folder, "openapi.json"), Path(folder, "generated")
             write_adapted_document(document)
             command = [sys.executable, "-m", "openapi_python_client", "generate", "--meta", "none"]
             paths = ["--path", document, "--config", HERE / "tools/generator.yaml", "--output-path", output]
@@ -39,11 +40,11 @@ def write_adapted_document(file):
     # Hatch loads this file before it has installed the dependencies.
     from ruamel.yaml import YAML
 
-    yaml = YAML(typ="safe")
-    document = yaml.load(HERE / "../../openapi/openapi.yaml")
+    document = YAML(typ="safe").load(HERE / "../../openapi/openapi.yaml")
     # The generated functions would demand credentials even where they are optional.
     del document["security"]
     for operations in document["paths"].values():
         for operation in operations.values():
             operation.pop("security", None)
-    yaml.dump(document, file)
+    # Writing YAML and parsing it again would take many seconds.
+    file.write_text(json.dumps(document, sort_keys=True, default=str))

@@ -1,6 +1,6 @@
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { FAILURES_FILE } from '../support/runner/report.ts'
@@ -86,6 +86,8 @@ function report(subject: Subject, result: CaseResult): void {
 /** Installers need NODE_EXTRA_CA_CERTS. The cases stay on loopback, and Node 20 starts twice as fast without it. */
 const installerEnv = { NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] }
 delete process.env['NODE_EXTRA_CA_CERTS']
+// The scripts start the same Node as this one.
+process.env['PATH'] = `${dirname(process.execPath)}:${process.env['PATH']}`
 
 /** Reports a command like a case. Returns whether it has succeeded. */
 async function step(

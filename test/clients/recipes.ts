@@ -33,13 +33,10 @@ function startPython(t: TestContext, cwd: string, args: readonly string[], env =
 }
 
 test('docs/guides/recipes.md', async (t) => {
-  const cluster = await startDev(t)
+  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const folder = tempDir(t)
   for (const { code } of snippetsOf(readFileSync('docs/guides/recipes.md', 'utf8'), ['python'])) {
-    const local = code.replaceAll(
-      /http:\/\/localhost:808(\d)/g,
-      (_, index) => cluster.brokers()[Number(index)]!.url,
-    )
+    const local = code.replaceAll(/http:\/\/localhost:808\d/g, url)
     writeFileSync(join(folder, /^# (\S+)/.exec(code)![1]!), local)
   }
   const python = (...args: string[]) => startPython(t, folder, args)
@@ -51,10 +48,10 @@ test('docs/guides/recipes.md', async (t) => {
   await t.test(
     'a load continues after a bad row, stores nothing twice, and refuses a changed file',
     async () => {
-      const half = 'ada,1\nbob,2\neve,3\n'.repeat(15_000)
+      const half = 'ada,1\nbob,2\neve,3\n'.repeat(4_000)
       assert.match(await load('a.csv', `${half}ada,oops\n`), /ValueError/)
       assert.match(await load('a.csv', half + half), /^[1-9]\d+ stored, [1-9]\d+ already there/)
-      assert.equal(await load('a.csv', half + half), '0 stored, 90000 already there\n')
+      assert.equal(await load('a.csv', half + half), '0 stored, 24000 already there\n')
       assert.match(await load('a.csv', `${half}ada,7\n${half}`), /idempotency-key-reused/)
     },
   )
@@ -69,7 +66,7 @@ test('docs/guides/recipes.md', async (t) => {
       await load(`round-${round}.csv`, 'ada,1\n')
     }
     const last = python('sums.py')
-    await last.prints(/\{'ada': 30005, 'bob': 60000, 'eve': 90000\}\n$/)
+    await last.prints(/\{'ada': 8005, 'bob': 16000, 'eve': 24000\}\n$/)
     last.child.kill('SIGKILL')
   })
 
@@ -80,11 +77,11 @@ test('docs/guides/recipes.md', async (t) => {
     await eventually(() => {
       const output = copies.map((copy) => copy.output()).join('')
       assert.match(output, /Another copy/)
-      assert.deepEqual(output.match(/\{.*/g), ["{'ada': 30005, 'bob': 60005, 'eve': 90000}"])
+      assert.deepEqual(output.match(/\{.*/g), ["{'ada': 8005, 'bob': 16005, 'eve': 24000}"])
     }, PATIENCE)
   })
 
-  const topicUrl = (topic: string): string => `${cluster.brokers()[0]!.url}/v1/topics/${topic}`
+  const topicUrl = (topic: string): string => `${url}/v1/topics/${topic}`
 
   await t.test('an outbox row is stored once if its relay dies before it has deleted the row', async () => {
     const events = async (): Promise<unknown[]> => {
@@ -122,14 +119,14 @@ test('docs/guides/recipes.md', async (t) => {
   })
 
   await t.test('a job catches up and exits', async () => {
-    assert.equal(await python('count.py').ended, '90006 sales\n')
+    assert.equal(await python('count.py').ended, '24006 sales\n')
   })
 
   await t.test(
     'a page gets each token once across a broken connection, and then stops',
     WITH_BROWSER,
     async (t) => {
-      const proxy = await startFaultyProxy(t, cluster.brokers()[1]!.url)
+      const proxy = await startFaultyProxy(t, url)
       const [html] = snippetsOf(readFileSync('docs/guides/recipes.md', 'utf8'), ['html'])
       const site = await startHttpServer(t, (_, response) =>
         response

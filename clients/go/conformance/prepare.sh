@@ -4,4 +4,4 @@ set -eu
 cd "$(dirname "$0")/.."
 sh ../toolchain.sh go
 mkdir -p .cache
-go build -C conformance -mod=readonly -o ../.cache/conformance .
+go build -C conformance -mod=readonly -ldflags='-s -w' -o ../.cache/conformance .

@@ -4,7 +4,8 @@ classes="$client/.cache/*"
 # Workers and callers show that OpenTelemetry is optional.
 [ "$1" = worker ] || [ "$1" = caller ] || classes="$classes:$client/.cache/tracing/*"
 if [ "$1" = program ]; then
-  set -- --source 17 "$2"
+  # No program needs the public CAs, which take long to parse.
+  set -- -Djavax.net.ssl.trustStore=NONE --source 17 "$2"
 else
   set -- dev.synod.conformance.Main "$@"
 fi

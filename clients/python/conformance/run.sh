@@ -11,4 +11,6 @@ program)
   shift 2
   ;;
 esac
-PYTHONUNBUFFERED=1 exec "$here/../.cache/venv/bin/python" "$program" "$@"
+# No case needs the public CAs, and each of some 200 processes would parse them. This folder has none.
+unset SSL_CERT_FILE
+SSL_CERT_DIR=$here PYTHONUNBUFFERED=1 exec "$here/../.cache/venv/bin/python" "$program" "$@"

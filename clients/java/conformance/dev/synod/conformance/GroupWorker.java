@@ -24,6 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import okhttp3.ConnectionSpec;
+import okhttp3.OkHttpClient;
 
 /** The worker that the runner controls in the group cases. See "The worker" in clients/CONFORMANCE.md. */
 final class GroupWorker {
@@ -57,7 +59,9 @@ final class GroupWorker {
             .withFrom(VARIABLES.getOrDefault("FROM", "earliest"))
             .withStopTimeout(durationOf(VARIABLES.get("STOP_MS")))
             .withBatches(5, Duration.ofSeconds(1));
-    try (SynodClient client = new SynodClient(List.of(arguments[1].split(",")))) {
+    // Setting up TLS would take much of the CPU time of a worker.
+    OkHttpClient plain = new OkHttpClient.Builder().connectionSpecs(List.of(ConnectionSpec.CLEARTEXT)).build();
+    try (SynodClient client = new SynodClient(List.of(arguments[1].split(",")), plain)) {
       new GroupWorker(client, arguments[2]).consume(arguments[4], group);
       System.out.println("end");
     } catch (RuntimeException | InterruptedException failure) {
