@@ -9,6 +9,9 @@ const VERSION_PLACES: readonly (readonly [file: string, pattern: RegExp])[] = [
   ['openapi/openapi.yaml', /^ {2}version: (.*)/m],
   ['packaging/helm/synod/Chart.yaml', /^version: (.*)/m],
   ['packaging/helm/synod/Chart.yaml', /^appVersion: (.*)/m],
+  ['clients/typescript/package.json', /^ {2}"version": "(.*)"/m],
+  ['clients/python/pyproject.toml', /^version = "(.*)"/m],
+  ['clients/java/pom.xml', /^ {2}<version>(.*)</m],
 ]
 
 export interface ChangelogSection {

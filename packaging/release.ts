@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { buildClientPackages } from './client-packages.ts'
 import { buildDebianPackage } from './debian-package.ts'
 import { buildHelmChart } from './helm-chart.ts'
 import { billOfMaterials, bundledLibraries } from './libraries.ts'
@@ -30,6 +31,7 @@ function buildFiles(version: string): string {
       announce(buildDebianPackage(tarball, OUT, { architecture, compression: 'xz' })),
     ),
     announce(buildHelmChart(OUT)),
+    ...buildClientPackages(OUT).map(announce),
     write(`synod-${version}.cdx.json`, `${JSON.stringify(billOfMaterials(bundledLibraries()), null, 2)}\n`),
   ]
   const sumOf = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex')

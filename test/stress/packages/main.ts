@@ -10,8 +10,8 @@ import { parseArgs } from 'node:util'
 import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 
 const QUICK = ['npm', 'debian', 'compose', 'chart']
-/** These install a Debian system or start a control plane of Kubernetes, which takes minutes. */
-const SLOW = ['installed', 'podman', 'production', 'kubernetes']
+/** These install a Debian system, start a control plane of Kubernetes or build all client libraries, which takes minutes. */
+const SLOW = ['installed', 'production', 'kubernetes', 'libraries']
 
 const { values, positionals } = parseArgs({ options: { all: { type: 'boolean' } }, allowPositionals: true })
 const names = positionals.length > 0 ? positionals : [...QUICK, ...(values.all === true ? SLOW : [])]

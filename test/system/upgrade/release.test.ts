@@ -18,6 +18,9 @@ test('all files state the same version, and another one is rejected file by file
       'src/base/version.ts',
       'openapi/openapi.yaml',
       'packaging/helm/synod/Chart.yaml',
+      'clients/typescript/package.json',
+      'clients/python/pyproject.toml',
+      'clients/java/pom.xml',
       'CHANGELOG.md',
     ],
   )
