@@ -188,8 +188,8 @@ func Tombstone() NewRecord {
 	return NewRecord{}
 }
 
-// WithAPIKey sets the key, which may hold any bytes. Records with the same key stay in one partition, in order.
-func (n NewRecord) WithAPIKey(key string) NewRecord {
+// WithKey sets the key, which may hold any bytes. Records with the same key stay in one partition, in order.
+func (n NewRecord) WithKey(key string) NewRecord {
 	n.head.Key = &key
 	return n
 }
@@ -274,7 +274,8 @@ func encodeJSON(value any) ([]byte, error) {
 	return bytes.TrimSuffix(encoded.Bytes(), []byte("\n")), err
 }
 
-// Receipt identifies a stored record, which is durable on a majority.
+// Receipt identifies a stored record, which is durable on a majority. Its Offset is nil only for a duplicate whose offset the
+// broker no longer remembers.
 type Receipt = generated.Receipt
 
 // Page holds one page of records from all partitions.

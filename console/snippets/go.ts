@@ -27,7 +27,7 @@ export function goProgram(call: Call): string {
     ...options.map(([name, each]) => `options.${name} = ${each}`),
     `receipt, err := client.ProduceBytes(ctx, ${text(topic)}, value, options)`,
     CHECK,
-    'fmt.Println(receipt.Partition, receipt.Offset)',
+    'fmt.Println(receipt.Partition, *receipt.Offset)',
   ]
   return [
     'package main',

@@ -118,7 +118,7 @@ test('typed values in the TypeScript client @long', async (t) => {
   })
 })
 
-test('the examples of the README and of the page on schemas compile with `strict` @long', (t) => {
+test('the examples of the README, of the docstrings and of the page on schemas compile with `strict` @long', (t) => {
   // Imports resolve only inside the repository.
   const folder = `dist/examples-${process.pid}`
   mkdirSync(folder)
@@ -127,9 +127,12 @@ test('the examples of the README and of the page on schemas compile with `strict
     readFileSync(path, 'utf8'),
   )
   const examples = pages.flatMap((page) => [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)])
-  assert.ok(examples.length >= 7)
+  const source = readFileSync('clients/typescript/src/client.ts', 'utf8').replaceAll(/^ +\* /gm, '')
+  examples.push(...source.matchAll(/^@example\n(.*?)\*\//gms))
+  assert.ok(examples.length >= 13)
   for (const [index, [, code]] of examples.entries()) writeFileSync(`${folder}/${index}.mts`, code!)
   const given = `declare const client: import('synod-client').SynodClient
+    declare const createSynodClient: typeof import('synod-client').createSynodClient
     declare function insertRows(rows: readonly unknown[]): Promise<void>`
   writeFileSync(`${folder}/given.d.ts`, given)
   const compilerOptions = {

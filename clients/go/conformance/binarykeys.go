@@ -22,7 +22,7 @@ func binaryKeys(ctx context.Context, client *synod.Client) {
 		}
 		must(client.Ingest(ctx, topic, func(yield func(synod.NewRecord, error) bool) {
 			for key := range chosen {
-				if !yield(synod.Tombstone().WithAPIKey(key).WithHeaders(headers), nil) {
+				if !yield(synod.Tombstone().WithKey(key).WithHeaders(headers), nil) {
 					return
 				}
 			}

@@ -32,7 +32,7 @@ func call(ctx context.Context, urls, topic, action string) error {
 	log.Printf("%+v %#v", client, client)
 	record, selection := synod.Text("a"), synod.Selection{}
 	if key := os.Getenv("RECORD_KEY"); key != "" {
-		record, selection.Keys = record.WithAPIKey(key), []string{key}
+		record, selection.Keys = record.WithKey(key), []string{key}
 	}
 	switch action {
 	case "work":

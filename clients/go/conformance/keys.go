@@ -59,7 +59,7 @@ func keys(ctx context.Context, client *synod.Client) {
 	latest := must(values.Linearizable().Get(ctx, "ada"))
 	same([]any{string(latest.Value), latest.Offset, latest.ETag}, []any{`{"n":2}`, int64(2), second.ETag})
 	assert(must(values.Get(ctx, "..")) == nil, "A key that was never written has a value.")
-	batch := []synod.NewRecord{n(3).WithAPIKey("b +").IfKeyAt(-1), n(4).WithAPIKey("bob")}
+	batch := []synod.NewRecord{n(3).WithKey("b +").IfKeyAt(-1), n(4).WithKey("bob")}
 	must(client.Produce(ctx, "kept", batch, synod.ProduceOptions{}))
 	loses(client.Produce(ctx, "kept", batch, synod.ProduceOptions{}))
 

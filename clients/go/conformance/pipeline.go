@@ -70,7 +70,7 @@ func batches(ctx context.Context, client *synod.Client) {
 }
 
 func numbered(value int) synod.NewRecord {
-	return synod.JSON(value).WithAPIKey(fmt.Sprint("é", value%10))
+	return synod.JSON(value).WithKey(fmt.Sprint("é", value%10))
 }
 
 func load(first int, halfWay func() error) iter.Seq2[synod.NewRecord, error] {

@@ -48,7 +48,7 @@ func newRecord(index int) synod.NewRecord {
 	case synod.FormBytes:
 		made = synod.Bytes(value)
 	}
-	return made.WithAPIKey(keyOf(index)).WithHeaders(headersOf(index))
+	return made.WithKey(keyOf(index)).WithHeaders(headersOf(index))
 }
 
 func keyOf(index int) string {

@@ -17,7 +17,7 @@ func schedules(ctx context.Context, client *synod.Client) {
 	records := client.Subscribe("later", synod.SubscribeOptions{})
 	defer records.Close()
 
-	soon := must(client.ProduceLater(ctx, "later", synod.Text("soon").WithAPIKey("ada"), synod.After(200500*time.Microsecond)))
+	soon := must(client.ProduceLater(ctx, "later", synod.Text("soon").WithKey("ada"), synod.After(200500*time.Microsecond)))
 	record := must(records.Next(ctx))
 	same([]any{*record.Key, string(record.Value), record.Timestamp.Before(soon.At)}, []any{"ada", "soon", false})
 	same(must(later.Cancel(ctx, soon.Schedule)), false)

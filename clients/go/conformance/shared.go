@@ -17,7 +17,7 @@ func sharedCalls(ctx context.Context, client *synod.Client) {
 	for round := range 2 {
 		var calls sync.WaitGroup
 		for call := round * callCount; call < (round+1)*callCount; call++ {
-			records := []synod.NewRecord{synod.Text(textOf(call, 0)).WithAPIKey(fmt.Sprint(call)), synod.Text(textOf(call, 1))}
+			records := []synod.NewRecord{synod.Text(textOf(call, 0)).WithKey(fmt.Sprint(call)), synod.Text(textOf(call, 1))}
 			if call == invalid {
 				records[1] = records[1].OnPartition(99)
 			}

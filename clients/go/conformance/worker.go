@@ -211,7 +211,7 @@ func milliseconds(text string) time.Duration {
 
 // produce ignores the record's context, so that the output of a lost lease reaches the broker.
 func (w *worker) produce(record *synod.GroupRecord, id string) string {
-	output := []synod.NewRecord{synod.Text(rand.Text()).WithAPIKey(id)}
+	output := []synod.NewRecord{synod.Text(rand.Text()).WithKey(id)}
 	receipts, err := w.client.Produce(context.Background(), w.topic+"-out", output, synod.ProduceOptions{From: record})
 	if err != nil {
 		log.Print(err)
@@ -226,7 +226,7 @@ func (w *worker) produce(record *synod.GroupRecord, id string) string {
 func (w *worker) transact(done []*synod.GroupRecord) string {
 	var outputs []synod.TopicRecord
 	for _, each := range done {
-		outputs = append(outputs, synod.Text(rand.Text()).WithAPIKey(fmt.Sprintf("%d@%d", each.Partition, each.Offset)).To(w.topic+"-out"))
+		outputs = append(outputs, synod.Text(rand.Text()).WithKey(fmt.Sprintf("%d@%d", each.Partition, each.Offset)).To(w.topic+"-out"))
 	}
 	_, err := w.client.Transact(context.Background(), outputs, synod.TransactOptions{Done: done})
 	if err == nil {

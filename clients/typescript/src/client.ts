@@ -119,6 +119,9 @@ export interface SynodClient {
    * one idempotency key (remembered for 10 minutes by default), so they store nothing twice.
    * After a SynodProblem whose `sideEffects` are 'possible', or NoResponse, they may be stored.
    * Concurrent calls have no order. They share requests, unless they have a `signal`, `shouldRetry`, `idempotencyKey`, `from` or a condition.
+   * @example
+   * const receipts = await client.produce('orders', [{ key: 'ada', value: { amount: 12 } }])
+   * for (const { partition, offset } of receipts) console.log(partition, offset)
    */
   produce<Value = unknown>(
     topic: string,
@@ -143,6 +146,10 @@ export interface SynodClient {
    * Stores up to 1,000 records in any topics, and acknowledges the records in `done`: all of it, or nothing. Resolves with one
    * receipt for each record, in order. Rejects with `delivery-lost` if this worker no longer holds a record of `done`.
    * Unless a transaction commits, the records of `done` come again, even if their handler returns.
+   * @example
+   * await client.work('orders', { group: 'billing' }, (order) =>
+   *   client.transact([{ topic: 'invoices', value: order.value }, { topic: 'mail', text: 'Thanks' }], { done: order }),
+   * )
    */
   transact(records: readonly TransactionRecord[], options?: TransactOptions): Promise<readonly Receipt[]>
   /**
@@ -175,6 +182,8 @@ export interface SynodClient {
    * closed topic. Throws SynodProblem if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the
    * request is invalid.
    * A pattern such as `orders-*` follows all matching topics as they come and go, and reads new ones from their beginning.
+   * @example
+   * for await (const order of client.subscribe<{ amount: number }>('orders')) console.log(order.key, order.value.amount)
    */
   subscribe<Value = unknown>(
     topic: string,
@@ -189,6 +198,8 @@ export interface SynodClient {
    * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
    * so call `done` before a `break`. Extends leases and reconnects for as long as the loop runs. Throws SynodProblem if it cannot
    * continue: the topic or the group was deleted, the mode differs, or another process has taken the member's name.
+   * @example
+   * for await (const order of client.consume('orders', { group: 'audit' })) console.log(order.value)
    */
   consume<Value = unknown>(
     topic: string,
@@ -198,6 +209,10 @@ export interface SynodClient {
    * Like `consume`, but calls `handler` for up to `concurrency` records at once. A record is done when its handler returns, and
    * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished, or `stopTimeoutMs` has passed.
    * With an OpenTelemetry SDK, the handler runs in the record's trace.
+   * @example
+   * await client.work('orders', { group: 'shipping', mode: 'queue', concurrency: 8 }, async (order) => {
+   *   console.log(order.value)
+   * })
    */
   work<Value = unknown>(
     topic: string,
@@ -235,7 +250,12 @@ export interface SynodClient {
   readonly send: (request: Request, options?: SendOptions) => Promise<Response>
 }
 
-/** Creates a client. `urls` names one or more brokers of the cluster, such as http://localhost:8080. */
+/**
+ * Creates a client. `urls` names one or more brokers of the cluster, such as http://localhost:8080.
+ * @example
+ * const client = createSynodClient(['http://localhost:8080', 'http://localhost:8081'])
+ * await client.createTopic('orders', { partitions: 3 })
+ */
 export function createSynodClient(
   urls: string | readonly string[],
   options: ClientOptions = {},

@@ -16,12 +16,12 @@ func main() {
 	partitions := int64(3)
 	check(client.CreateTopic(ctx, "purchases", generated.TopicSpec{Partitions: &partitions}))
 	receipts, err := client.Produce(ctx, "purchases", []synod.NewRecord{
-		synod.JSON(map[string]int{"amount": 12}).WithAPIKey("ada"),
-		synod.JSON(map[string]int{"amount": 30}).WithAPIKey("ada"),
+		synod.JSON(map[string]int{"amount": 12}).WithKey("ada"),
+		synod.JSON(map[string]int{"amount": 30}).WithKey("ada"),
 	}, synod.ProduceOptions{})
 	check(err)
 	for _, receipt := range receipts {
-		fmt.Printf("stored at %d@%d\n", receipt.Partition, receipt.Offset)
+		fmt.Printf("stored at %d@%d\n", receipt.Partition, *receipt.Offset)
 	}
 }
 

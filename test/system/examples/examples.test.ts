@@ -7,8 +7,11 @@ import { followExamples, followKeyExamples, TESTED_LANGUAGES } from './examples.
 test('the programs of examples/', async (t) => {
   const reader = new Reader(t)
   await reader.follow({ language: 'sh', code: 'npm start', line: 1, shown: undefined })
-  for (const language of TESTED_LANGUAGES) await t.test(language, () => followExamples(reader, language))
-  if (TESTED_LANGUAGES.includes('typescript')) await t.test('record keys', () => followKeyExamples(reader))
+  for (const [index, language] of TESTED_LANGUAGES.entries())
+    await t.test(language, () => followExamples(reader, language, index))
+  // The ordinary tests run the rest.
+  if (!TESTED_LANGUAGES.includes('curl')) return reader.stop()
+  await t.test('record keys', () => followKeyExamples(reader))
   await t.test('undoing a deletion', () => {
     const code = readFileSync('examples/backup/undo-deletion.sh', 'utf8')
     return reader.follow({

@@ -9,28 +9,30 @@ export const TESTED_LANGUAGES = (process.env['CLIENT_LANGUAGES'] ?? 'curl,typesc
   ',',
 ) as Language[]
 
-/** What each program must print, in the order in which they run. `…` stands for any text. */
-const OUTPUTS: Readonly<Record<ExampleName, string>> = {
-  producer: 'stored at …@…\nstored at …@…',
-  subscriber: '…ada 12\nada 30…',
-  worker: '…ada owes 30…',
-  bulk: '…sum 50005000',
-  projection: '…ada 42…',
-  later: 'due at …\nyour tea is ready',
-  traced: 'ordered in trace …\nshipped a book in trace …\ntraces: 1',
+/** What each program must print, in the order in which they run, after `earlier` languages. `…` stands for any text. */
+function outputsOf(language: Language, earlier: number): Partial<Record<ExampleName, string>> {
+  if (language === 'curl')
+    return {
+      producer: '{…"offset":0…}\n{…"offset":1…}',
+      subscriber: '{…"value":{"amount":12}}\n{…"value":{"amount":30}}',
+      worker: 'billed {"amount":12}\nbilled {"amount":30}',
+    }
+  const purchases =
+    language === 'typescript' ? 'ada { amount: 12 }\nada { amount: 30 }\n' : 'ada 12\nada 30\n'
+  return {
+    producer: `stored at 2@${2 * earlier}\nstored at 2@${2 * earlier + 1}`,
+    subscriber: purchases.repeat(earlier + 1),
+    worker: '…ada owes 30…',
+    bulk: '…sum 50005000',
+    projection: '…ada 42…',
+    later: 'due at 2…-…-…:…\nyour tea is ready',
+    traced: 'ordered in trace ID\nshipped a book in trace ID\ntraces: 1',
+  }
 }
 /** These programs end by themselves. Their filters print last, so that Ctrl-C does not come before the ack. */
-const FILTERS: Partial<typeof OUTPUTS> = {
+const FILTERS: Partial<Record<ExampleName, string>> = {
   later: ' | tail -n 2',
-  traced: ` | awk '{ print } !seen[$NF]++ { count++ } END { print "traces: " count }'`,
-}
-const OWN_OUTPUTS: Partial<Record<Language, Partial<typeof OUTPUTS>>> = {
-  typescript: { ...OUTPUTS, subscriber: '…ada { amount: 12 }\nada { amount: 30 }…' },
-  curl: {
-    producer: '{…"offset":0…}\n{…"offset":1…}',
-    subscriber: '{…"value":{"amount":12}}\n{…"value":{"amount":30}}',
-    worker: 'billed {"amount":12}\nbilled {"amount":30}',
-  },
+  traced: ` | awk '{ print } !seen[$NF]++ { count++ } END { print "traces: " count }' | sed -E '/0{32}/d; s/[0-9a-f]{32}/ID/'`,
 }
 
 /** The command that runs a source file in the current folder, with the client of this checkout. */
@@ -61,8 +63,8 @@ export async function followKeyExamples(reader: Reader): Promise<void> {
 }
 
 /** Runs the programs of examples/ in order, on the cluster as the reader has left it. */
-export async function followExamples(reader: Reader, language: Language): Promise<void> {
-  for (const [name, shown] of Object.entries(OWN_OUTPUTS[language] ?? OUTPUTS)) {
+export async function followExamples(reader: Reader, language: Language, earlier = 0): Promise<void> {
+  for (const [name, shown] of Object.entries(outputsOf(language, earlier))) {
     const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}${FILTERS[name as ExampleName] ?? ''}\n`
     await reader.follow({ language: 'sh', code, line: 1, shown })
   }

@@ -45,12 +45,13 @@ const RECORDS: readonly Pick<Call, 'query' | 'headers' | 'body'>[] = [
   },
 ]
 
-async function run(language: Language, snippet: string, cwd: string): Promise<void> {
+async function run(language: Language, snippet: string, cwd: string): Promise<string> {
   writeFileSync(join(cwd, 'source'), `${snippet}\n`)
-  await promisify(execFile)('sh', commandFor(language, 'source'), {
+  const { stdout } = await promisify(execFile)('sh', commandFor(language, 'source'), {
     cwd,
     env: { ...process.env, SYNOD_API_KEY: KEY },
   })
+  return stdout
 }
 
 /** A stub that rejects every request, because many would harm a cluster. */
@@ -104,7 +105,7 @@ async function storedBy({ baseUrl, params, headers }: Call): Promise<object> {
 }
 
 test('a snippet stores the same record as a request with exactly these bytes', async (t) => {
-  const { url } = (await startDev(t)).broker('1')
+  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const wanted = await Promise.all(
     RECORDS.map(async (record, index) => {
       const call = produceCall(url, `wanted-${index}`, record)
@@ -126,7 +127,7 @@ test('a snippet stores the same record as a request with exactly these bytes', a
       const folder = tempDir(t)
       for (const [index, record] of RECORDS.entries()) {
         const call = produceCall(url, `${language}-${index}`, record)
-        await run(language, produceSnippet(language, call), folder)
+        assert.match(await run(language, produceSnippet(language, call), folder), /^0 0\n$|offset(":|=)0,/)
         assert.deepEqual(await storedBy(call), wanted[index], `record ${index}`)
       }
     })
@@ -137,7 +138,7 @@ for (const language of TESTED_LANGUAGES)
     const { url, received } = await startRecorder(t)
     const snippet = produceSnippet(language, { ...produceCall(url, 'orders', { body: 'a' }), needsKey: true })
     const failure = await run(language, snippet, tempDir(t)).catch(String)
-    assert.equal(received[0]?.key, `Bearer ${KEY}`, failure ?? '')
+    assert.equal(received[0]?.key, `Bearer ${KEY}`, failure)
   })
 
 test(

@@ -42,6 +42,9 @@ class SynodClient(GroupCalls):
     attempts; 1 disables retries. A cancelled call may still take effect.
 
     While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
+
+    >>> async with SynodClient(["http://localhost:8080", "http://localhost:8081"]) as client:
+    ...     await client.create_topic("orders", partitions=3)
     """
 
     def __init__(
@@ -136,6 +139,9 @@ class SynodClient(GroupCalls):
         `expected_offset`: stored only if that offset is next in their one partition, else `offset-mismatch`.
         With a record's `expected_key_offset`, the call is stored only if the latest record of that key has this offset, or with -1
         if the key has no value, else `key-changed`. All records must then go to one partition.
+
+        >>> [receipt] = await client.produce("orders", [NewRecord.json({"amount": 12}, key="ada")])
+        >>> print(receipt.partition, receipt.offset)
         """
         if idempotency_key is None and from_record is None and expected_offset is None and may_share(records):
             return await self._shared.produce(topic, records, acks, timeout, max_tries)
@@ -199,6 +205,10 @@ class SynodClient(GroupCalls):
         Returns one receipt for each record, in order. Raises `delivery-lost` if this worker no longer holds a record of
         `done`. In ordered mode, those are the next records of their partitions. `idempotency_key` lasts 10 minutes.
         Unless a transaction commits, the records of `done` come again, even if their handler returns.
+
+        >>> async def bill(order: GroupRecord) -> None:
+        ...     await client.transact([("invoices", NewRecord.json(order.value))], done=order)
+        >>> await client.work("orders", bill, group="billing")
         """
         return await transact(self._brokers, records, done, idempotency_key, timeout, max_tries)
 
@@ -318,6 +328,10 @@ class SynodClient(GroupCalls):
         to resume after; takes precedence over `start`. `until`: where to end (exclusive), in the text forms of `start`.
         `model`: a dataclass or a pydantic model, of which each `value` is then an instance. A value that does not fit raises
         InvalidValue, or is skipped after `on_invalid` has got that error.
+
+        >>> async with client.subscribe("orders") as orders:
+        ...     async for order in orders:
+        ...         print(order.key, order.value)
         """
         where = (start, cursor, partitions, selection)
         feed = Feed(self._brokers, topic, credit or Credit(), *where, until=until, can_end=True)

@@ -47,6 +47,10 @@ class GroupCalls:
         `stop_timeout`: how many seconds they may take (default: no limit). Then they are aborted and released.
         `model`: a dataclass or a pydantic model, of which each `value` is then an instance. A record that does not fit
         counts as failed, and the application does not get it.
+
+        >>> async with client.consume("orders", group="audit") as records:
+        ...     async for record in records:
+        ...         print(record.value)
         """
         if ack not in ("auto", "manual"):
             raise ValueError(f"`ack` must be 'auto' or 'manual', not {ack!r}.")
@@ -97,6 +101,10 @@ class GroupCalls:
         record is done when its handler returns, and has failed when it raises. A handler is cancelled when its lease is
         lost, at the group's time limit, after `stop_timeout`, and when this call is cancelled.
         With OpenTelemetry, the handler runs in the record's trace.
+
+        >>> async def ship(order: GroupRecord) -> None:
+        ...     print(order.value)
+        >>> await client.work("orders", ship, group="shipping", mode="queue", concurrency=8)
         """
         intake = Intake(concurrency, stop_timeout=stop_timeout, model=checked_model(model))
         consumer = self._join(Membership(topic, group, mode, start, member, selection), intake, stop)

@@ -34,6 +34,11 @@ import okio.ByteString;
  * NoResponse.
  * <p>While no broker can be reached, the {@link System.Logger} {@code dev.synod.client} gets a warning with the reason,
  * at most every 30 seconds.
+ * <pre>{@code
+ * try (var client = new SynodClient(List.of("http://localhost:8080", "http://localhost:8081"))) {
+ *   client.createTopic("orders", 3);
+ * }
+ * }</pre>
  */
 public final class SynodClient implements AutoCloseable {
   private static final int PATTERN_TOPIC_BYTES = 256 * 1024;
@@ -139,6 +144,13 @@ public final class SynodClient implements AutoCloseable {
     }
   }
 
+  /**
+   * Like {@link #produce(String, List, ProduceOptions)}, with the default options.
+   * <pre>{@code
+   * var order = NewRecord.json("{\"amount\":12}").withKey("ada");
+   * System.out.println(client.produce("orders", List.of(order)).get(0).offset());
+   * }</pre>
+   */
   public List<Receipt> produce(String topic, List<NewRecord> records) {
     return produce(topic, records, ProduceOptions.DEFAULT);
   }
@@ -169,7 +181,14 @@ public final class SynodClient implements AutoCloseable {
     return new Schedules(calls, topic);
   }
 
-  /** Applies all of the transaction or nothing. Throws {@code delivery-lost} if this worker no longer holds one of its inputs. */
+  /**
+   * Applies all of the transaction or nothing. Throws {@code delivery-lost} if this worker no longer holds one of its inputs.
+   * <pre>{@code
+   * client.work("orders", Group.of("billing"), order -> {
+   *   client.transact(new Transaction().add("invoices", NewRecord.json(order.json())).done(order));
+   * }).join();
+   * }</pre>
+   */
   public List<Receipt> transact(Transaction transaction) {
     return transaction.run(request -> Receipt.allOf(calls.json(request).getAsJsonArray("results").asList()));
   }
@@ -254,7 +273,14 @@ public final class SynodClient implements AutoCloseable {
     return new RecordStream(calls.send(reading(selection.addTo(url), readAfter)));
   }
 
-  /** Follows the topic from its earliest record. */
+  /**
+   * Follows the topic from its earliest record.
+   * <pre>{@code
+   * try (var orders = client.subscribe("orders")) {
+   *   for (var order : orders) System.out.println(order.key() + " " + order.json());
+   * }
+   * }</pre>
+   */
   public Subscription subscribe(String topic) {
     return subscribe(topic, "earliest", Credit.DEFAULT);
   }
@@ -328,6 +354,11 @@ public final class SynodClient implements AutoCloseable {
   /**
    * Yields this process's share of a group's records, each at least once. Extends leases and reconnects until it is closed. The loop
    * throws SynodProblem if the topic or the group was deleted, the mode differs, or another process has taken the member's name.
+   * <pre>{@code
+   * try (var orders = client.consume("orders", Group.of("audit"))) {
+   *   for (var order : orders) System.out.println(order.json());
+   * }
+   * }</pre>
    */
   public GroupSubscription<GroupRecord> consume(String topic, Group group) {
     checkOneThread(group);
@@ -344,7 +375,13 @@ public final class SynodClient implements AutoCloseable {
     return new GroupSubscription<>(join(topic, group, Intake.inBatches(group)), job -> job.records);
   }
 
-  /** Like {@code consume}, but returns at once. As many threads as the group's concurrency call the handler, in the record's trace. */
+  /**
+   * Like {@code consume}, but returns at once. As many threads as the group's concurrency call the handler, in the record's trace.
+   * <pre>{@code
+   * var group = Group.of("shipping").withMode(Group.Mode.QUEUE).withConcurrency(8);
+   * client.work("orders", group, order -> System.out.println(order.json())).join();
+   * }</pre>
+   */
   public Worker work(String topic, Group group, Worker.Handler<GroupRecord> handler) {
     checkAutomaticAcks(group);
     Objects.requireNonNull(handler, "A worker needs a handler.");
