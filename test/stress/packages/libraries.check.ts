@@ -21,7 +21,7 @@ const PROJECTS = {
     'cp program Producer.java; java Producer.java',
     `echo "<project><modelVersion>4.0.0</modelVersion><groupId>a</groupId><artifactId>a</artifactId><version>1</version>
       <dependencies>$DEPENDENCY</dependencies></project>" >pom.xml
-    mvn -q dependency:3.8.1:copy-dependencies -DoutputDirectory=lib
+    mvn -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=lib
     cmp synod-client-*.jar lib/synod-client-*.jar; java -cp 'lib/*' Producer.java`,
   ],
 } as const
