@@ -1,8 +1,10 @@
+import { compileRegex, type Regex } from './regex-matcher.ts'
 import type { FilterSteps } from './steps.ts'
 
 const NAME_REGEX_CHARS_MAX = 4_096
 const DEPTH_MAX = 100
 const REPEAT_MAX = 1_000
+const PIECES_MAX = 20_000
 const QUANTIFIER = /[*+?]|\{(\d+)(,(\d*))?\}/y
 const GROUP_START = /\((?:\?(?:P?<\w+>|([imsU]*)(?:-([imsU]+))?([:)])))?/y
 const CLASS_NAME = /\[:(\w+):\]/y
@@ -15,18 +17,15 @@ const CLASSES = new Map(Object.entries({
 
 export class RegexSyntaxError extends Error {}
 
-/** A compiled piece of a regex. It maps the positions in the name where its match may begin to those where it may end. */
-type Part = (starts: ReadonlySet<number>, name: string, steps: FilterSteps) => ReadonlySet<number>
-
-/**
- * Compiles a regular expression in RE2's syntax that must cover a whole name of ASCII characters. The runtime's `RegExp` could
- * backtrack for minutes, but this follows all alternatives at once, and counts its steps. Error: `RegexSyntaxError`.
- */
+/** Compiles a regular expression in RE2's syntax that must cover a whole name of ASCII characters. Error: `RegexSyntaxError`. */
 export function compileNameRegex(text: string): (name: string, steps: FilterSteps) => boolean {
   if (text.length > NAME_REGEX_CHARS_MAX)
     throw new RegexSyntaxError(`it has more than ${NAME_REGEX_CHARS_MAX} characters`)
-  const whole = new RegexParser(text).parse()
-  return (name, steps) => whole(new Set([0]), name, steps).has(name.length)
+  const parts: Regex[] = [{ kind: 'start' }, new RegexParser(text).parse(), { kind: 'end' }]
+  let pieceCount = 0
+  return compileRegex({ kind: 'sequence', parts }, () => {
+    if (++pieceCount > PIECES_MAX) throw new RegexSyntaxError('it has too many repetitions')
+  })
 }
 
 class RegexParser {
@@ -38,32 +37,23 @@ class RegexParser {
     this.#text = text
   }
 
-  parse(): Part {
+  parse(): Regex {
     const part = this.#alternatives(0)
     if (this.#at < this.#text.length) throw new RegexSyntaxError("a ')' has no '('")
     return part
   }
 
-  #alternatives(depth: number): Part {
+  #alternatives(depth: number): Regex {
     if (depth > DEPTH_MAX) throw new RegexSyntaxError('it is nested too deeply')
-    const branches: Part[][] = [[]]
+    const branches: Regex[][] = [[]]
     while (this.#at < this.#text.length && this.#text[this.#at] !== ')') {
       if (this.#take('|')) branches.push([])
       else branches.at(-1)!.push(this.#repeated(this.#atom(depth)))
     }
-    return (starts, name, steps) => {
-      const ends = new Set<number>()
-      for (const parts of branches) {
-        let positions = starts
-        for (const part of parts) if ((positions = part(positions, name, steps)).size === 0) break
-        steps.take(1 + positions.size)
-        for (const position of positions) ends.add(position)
-      }
-      return ends
-    }
+    return { kind: 'choice', parts: branches.map((parts) => ({ kind: 'sequence', parts })) }
   }
 
-  #repeated(part: Part): Part {
+  #repeated(part: Regex): Regex {
     const [sign, from, comma, to] = this.#match(QUANTIFIER) ?? []
     if (sign === undefined) return part
     // A lazy quantifier matches the same names as a greedy one.
@@ -71,27 +61,19 @@ class RegexParser {
     const min = Number(from ?? sign === '+')
     const max = sign === '?' ? 1 : from !== undefined && comma === undefined ? min : Number(to || Infinity)
     if (min > Math.min(max, REPEAT_MAX)) throw new RegexSyntaxError(`'${sign}' is not a valid repetition`)
-    return (starts, name, steps) => {
-      let positions = starts
-      for (let count = 0; count < min && positions.size > 0; count++) positions = part(positions, name, steps)
-      const ends = new Set(positions)
-      for (let count = min; count < max && positions.size > 0; count++) {
-        positions = new Set([...part(positions, name, steps)].filter((position) => !ends.has(position)))
-        for (const position of positions) ends.add(position)
-      }
-      return ends
-    }
+    // The matcher tries a loop over a sequence only once at each position, so `.*a.*b.*c` takes linear time, as it does in RE2.
+    return { kind: 'repeat', part: max === Infinity ? { kind: 'sequence', parts: [part] } : part, min, max }
   }
 
-  #atom(depth: number): Part {
+  #atom(depth: number): Regex {
     if (this.#match(QUANTIFIER)) throw new RegexSyntaxError('a repetition has nothing to repeat')
-    if (this.#take('^') || this.#take('\\A')) return anchor(() => 0)
-    if (this.#take('$') || this.#take('\\z')) return anchor(({ length }) => length)
+    if (this.#take('^') || this.#take('\\A')) return { kind: 'start' }
+    if (this.#take('$') || this.#take('\\z')) return { kind: 'end' }
     const [opening, on = '', off = '', end] = this.#match(GROUP_START) ?? []
-    if (opening === undefined) return oneOf(this.#characters())
+    if (opening === undefined) return { kind: 'set', ascii: this.#characters(), has: () => false, cost: 1 }
     const before = this.#ignoresCase
     this.#ignoresCase = (before || on.includes('i')) && !off.includes('i')
-    if (end === ')') return NOTHING
+    if (end === ')') return { kind: 'sequence', parts: [] }
     const part = this.#alternatives(depth + 1)
     if (!this.#take(')')) throw new RegexSyntaxError("a '(' has no ')'")
     this.#ignoresCase = before
@@ -148,27 +130,6 @@ class RegexParser {
     if (found !== undefined) this.#at = token.lastIndex
     return found
   }
-}
-
-function oneOf(table: Uint8Array): Part {
-  return (starts, name, steps) => {
-    steps.take(starts.size)
-    const ends = new Set<number>()
-    for (const position of starts) if (table[name.charCodeAt(position)] === 1) ends.add(position + 1)
-    return ends
-  }
-}
-
-function anchor(positionIn: (name: string) => number): Part {
-  return (starts, name, steps) => {
-    steps.take(1)
-    return new Set(starts.has(positionIn(name)) ? [positionIn(name)] : [])
-  }
-}
-
-const NOTHING: Part = (starts, _name, steps) => {
-  steps.take(starts.size)
-  return starts
 }
 
 /** The ASCII characters outside the given ranges. Ranges are ascending pairs of first and last character, such as '09AZ'. */

@@ -49,9 +49,11 @@ test('mistakes are reported, and no expression can take long', () => {
     '[b-a]',
     'a\\',
     '('.repeat(200),
+    '(((){1000}){1000}){1000}',
+    `(${'(?i)'.repeat(900)}){1000}`,
   ])
     assert.throws(() => compileNameRegex(regex), RegexSyntaxError, regex)
-  assert.ok(!covers('(a|aa)+$', `${'a'.repeat(248)}b`))
-  for (const regex of ['(((){1000}){1000}){1000}', '(.*a){200}b', `(${'(?i)'.repeat(900)}){1000}`])
+  for (const regex of ['(a|aa)+$', '.*a.*a.*a.*a']) assert.ok(!covers(regex, `${'a'.repeat(248)}b`))
+  for (const regex of ['(.*a){200}b', '(a?){100}b'])
     assert.throws(() => covers(regex, 'a'.repeat(249)), TooManySteps, regex)
 })

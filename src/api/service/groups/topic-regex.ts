@@ -5,7 +5,7 @@ import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { visibleTopics } from '../topics.ts'
 
-/** The work limit for matching one topic name: a few milliseconds. Ordinary expressions take about two steps per character. */
+/** The work limit for matching one topic name: a few milliseconds. Ordinary expressions take up to ten steps per character. */
 const NAME_STEPS_MAX = 50_000
 /** The cost of checking the caller's grants for one topic, in regex matching steps. */
 const TOPIC_STEPS = 20
