@@ -55,7 +55,7 @@ export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): A
       isKey ? { hint: 'In a key, write / as %2F.' } : {},
     )
   })
-  // Rethrow to the dispatcher. It reports the errors of all requests, including produce requests, which bypass Hono.
+  // Rethrow to the dispatcher. It reports the errors of all requests, including those of the fast path.
   app.onError((error) => {
     throw error
   })
@@ -65,13 +65,11 @@ export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): A
 function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const { route } = endpoint
   const paramNames = paramNamesOf(route)
-  const caller: MiddlewareHandler<Env> = ({ req, env }, next) => {
+  const admit: MiddlewareHandler<Env> = ({ req, env }, next) => {
     const params = paramNames.map((name) => req.param(name) ?? '')
-    // oxlint-disable-next-line no-callback-in-promise -- Hono's `next` returns a promise.
-    return steps.admit(env, params)?.then(next) ?? next()
+    return steps.admit(env, params)?.then(() => steps.read(env, next)) ?? steps.read(env, next)
   }
-  const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
-  const common = [caller, input]
+  const common = [admit]
   if (isChange(route) || route.isReplacing === true || REPLACING_METHODS.includes(route.method))
     common.push(unlessAbandoned)
   if (isChange(route)) common.push(audit(route))
@@ -107,7 +105,7 @@ function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
-    // Reject an unescaped '#' in the query, which a proxy may read as a fragment. Endpoints that bypass Hono tolerate it, because shell
+    // Reject an unescaped '#' in the query, which a proxy may read as a fragment. Direct endpoints tolerate it, because shell
     // scripts often call them with unescaped record keys and failure reasons.
     if (env.search.includes('#')) throw ambiguous(env.path)
     const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../base/errors.ts'
 import type { ConnectionAccount } from '../service/resources/connection-account.ts'
-import type { DirectEndpoint } from './api/endpoint.ts'
+import type { Endpoint } from './api/endpoint.ts'
 import { createApp, serve, type App } from './app.ts'
 import type { Problem } from './problem.ts'
 import { ENDPOINTS } from './routes/index.ts'
@@ -33,22 +33,15 @@ const EVENT_STREAMS = new Set(
   ),
 )
 
-/** Captures a path parameter of a request that bypasses the app. Names that need decoding or further checks are left to the app. */
+/** Captures a path parameter on the fast path. Names that need decoding or further checks are left to the app. */
 const NAME = String.raw`(\w[\w.-]*)`
-const BYPASSING = ENDPOINTS.filter((endpoint): endpoint is DirectEndpoint => 'bypasses' in endpoint)
-const PATTERNS = BYPASSING.map(({ route }) => new RegExp(`^${route.path.replaceAll(/\{\w+\}/g, NAME)}$`))
-
-interface Shortcut {
-  readonly method: string
-  readonly pattern: RegExp
-  readonly steps: Steps
-  readonly endpoint: DirectEndpoint
-}
+const FAST = ENDPOINTS.filter((endpoint): endpoint is ProduceTarget['endpoint'] => 'hasFastPath' in endpoint)
+const PATTERNS = FAST.map(({ route }) => new RegExp(`^${route.path.replaceAll(/\{\w+\}/g, NAME)}$`))
 
 /** The produce endpoint that a URL names, and its path parameters. */
 export interface ProduceTarget {
   readonly steps: Steps
-  readonly endpoint: Extract<DirectEndpoint, { bypasses: 'server' }>
+  readonly endpoint: Extract<Endpoint, { hasFastPath: true }>
   readonly params: readonly string[]
 }
 
@@ -64,19 +57,18 @@ export interface WholeRequest {
   abort(): void
 }
 
-/** Passes each request to the Hono app, or straight to a direct endpoint. Turns errors into problem documents. */
+/** Passes the requests of Node's server to the Hono app, and those of the fast path to their handlers. Turns errors into problem documents. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #origins: OriginGuard
   readonly #app: App
-  readonly #shortcuts: readonly Shortcut[]
+  readonly #fastRoutes: readonly (Omit<ProduceTarget, 'params'> & { readonly pattern: RegExp })[]
 
   constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard) {
     this.#origins = origins
     this.#gateway = gateway
     this.#app = createApp(ENDPOINTS, bodies)
-    this.#shortcuts = BYPASSING.map((endpoint, index) => ({
-      method: endpoint.route.method.toUpperCase(),
+    this.#fastRoutes = FAST.map((endpoint, index) => ({
       pattern: PATTERNS[index]!,
       steps: new Steps(endpoint, bodies),
       endpoint,
@@ -101,8 +93,7 @@ export class Dispatcher {
   /** Resolves the URL of a POST. Undefined unless it names a produce endpoint with a plain topic name. */
   produceTargetOf(url: string): ProduceTarget | undefined {
     const [path] = splitTarget(url)
-    for (const { pattern, steps, endpoint } of this.#shortcuts) {
-      if (endpoint.bypasses !== 'server') continue
+    for (const { pattern, steps, endpoint } of this.#fastRoutes) {
       const match = pattern.exec(path)
       if (match !== null) return { steps, endpoint, params: match.slice(1) }
     }
@@ -169,14 +160,6 @@ export class Dispatcher {
     // Only requests from Node's server need this check, because the raw-socket fast path accepts no repeated header.
     rejectSecondHost(request)
     this.#checkHead(request, exchange.outgoing)
-    for (const { method, pattern, steps, endpoint } of this.#shortcuts) {
-      const match = method === request.method ? pattern.exec(exchange.path) : null
-      if (match === null) continue
-      // Produce endpoints skip this: they write the common headers together with their own, which is faster.
-      if (endpoint.route.access !== 'produce-keys') setCommonHeaders(exchange.outgoing, exchange)
-      const waiting = steps.admit(exchange, match.slice(1))
-      return waiting?.then(() => steps.read(exchange, endpoint.serve)) ?? steps.read(exchange, endpoint.serve)
-    }
     return serve(this.#app, exchange)
   }
 

@@ -46,11 +46,11 @@ export class Steps {
   }
 
   /** Rejects unknown query parameters and a compressed body, then buffers the body if the endpoint wants it, and calls `next`. */
-  read(exchange: Exchange, next: (exchange: Exchange) => Promise<void>): Promise<void> {
+  read(exchange: Exchange, next: () => Promise<void>): Promise<void> {
     const { body } = this.#endpoint
     if (this.#limit === 'readBytesPerSecond') payWhenSent(exchange)
     this.#checkHead(exchange)
-    return body === undefined ? next(exchange) : this.#withBody(exchange, body, next)
+    return body === undefined ? next() : this.#withBody(exchange, body, next)
   }
 
   /** Checks a request whose body has already arrived. Returns the body's memory reservation; release it when the handler has ended. */
@@ -87,11 +87,7 @@ export class Steps {
   }
 
   /** Buffers the body, then calls `next`. The body counts against the memory budget until `next` has ended. */
-  async #withBody(
-    exchange: Exchange,
-    kind: BodyKind,
-    next: (exchange: Exchange) => Promise<void>,
-  ): Promise<void> {
+  async #withBody(exchange: Exchange, kind: BodyKind, next: () => Promise<void>): Promise<void> {
     const { incoming, outgoing, meter, awaitsContinue, need } = exchange
     // Authorize again while the body arrives: a client could send the headers early, and the body after its key was revoked.
     const recheck = (): void => exchange.authorize(need)
@@ -99,7 +95,7 @@ export class Steps {
     try {
       const isPacked = kind === 'lines' && (isGzipped(incoming) || looksGzipped(body.bytes))
       this.#setBody(exchange, kind, isPacked ? await gunzipBody(exchange, body) : body.bytes)
-      await next(exchange)
+      await next()
     } finally {
       body.claim.release()
       // Drop the body now, because a slow client keeps the request object in memory.

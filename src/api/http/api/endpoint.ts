@@ -57,23 +57,20 @@ interface Definition {
   readonly body?: BodyKind | undefined
 }
 
-/**
- * The handler of a direct endpoint, and what its requests bypass. The Hono app takes 10 microseconds, which is 5% or more of the
- * cheapest requests. A request that bypasses Node's server too arrives on the fast path, which has no response object to write to.
- */
+/** The handler of a direct endpoint. The fast path bypasses Node's server, so it has no response object to write to. */
 type DirectHandler<Input extends unknown[]> =
   | {
-      readonly bypasses?: 'app'
+      readonly hasFastPath?: undefined
       readonly handle: (exchange: Exchange, ...input: Input) => Promise<TextResponse | void>
     }
   | {
-      readonly bypasses: 'server'
+      readonly hasFastPath: true
       readonly body: BodyKind
       readonly handle: (request: ApiRequest, ...input: Input) => Promise<TextResponse>
     }
 
 /** An endpoint that needs nothing from Hono. `serve` calls `handle`, and sends the response. */
-export type DirectEndpoint = Definition &
+type DirectEndpoint = Definition &
   DirectHandler<[]> & { readonly serve: (exchange: Exchange) => Promise<void> }
 
 interface HonoEndpoint extends Definition {

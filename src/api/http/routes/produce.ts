@@ -162,7 +162,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...SCHEDULING_CODES, 'malformed-json'],
     },
     body: 'record',
-    bypasses: 'server',
+    hasFastPath: true,
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
@@ -213,7 +213,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...INVALID_BODY, ...KEY_INDEX_CODES, 'key-changed', 'partial-append'],
     },
     body: 'batch',
-    bypasses: 'server',
+    hasFastPath: true,
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {

@@ -123,7 +123,6 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
     },
-    bypasses: 'app',
     async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
       const isNewest = query.order === 'newest'
       const wanted = targetRequest(topicName, { ...query, partition }, isNewest ? 'latest' : 'earliest')
@@ -178,7 +177,6 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...TOPIC_MISSING, ...READ_CODES],
     },
-    bypasses: 'app',
     async handle(exchange, { params: { topic: topicName }, query, headers }) {
       const isNewest = query.order === 'newest'
       const wanted = targetRequest(topicName, query, isNewest ? 'latest' : 'earliest')

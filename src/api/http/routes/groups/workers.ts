@@ -215,7 +215,6 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
-    bypasses: 'app',
     handle: (exchange, input) => fetchAndSend(exchange, input, 1, valueResponse),
   }),
   directEndpoint({
@@ -239,7 +238,6 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
-    bypasses: 'app',
     handle: (exchange, input) => fetchAndSend(exchange, input, FETCH_RECORDS.default, recordsResponse),
   }),
   endpoint({
