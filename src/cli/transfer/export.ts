@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import type { Schemas } from 'synod-client/api'
-import type { RecordLine } from 'synod-client'
 import { openFileDurably, removeDurably, writeFileDurably } from '../../base/files.ts'
 import { plural } from '../../base/display/words.ts'
 import { checkSameHistory, getTopic, historyOf, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
@@ -83,9 +82,9 @@ async function planExport(topic: Schemas['Topic'], options: ExportOptions): Prom
       return page.lines[0]?.record.offset ?? page.nextOffset
     }
     const listed = parseOffsets(position)
-    const at = listed === undefined ? position : ifUnlisted
+    const at = listed === undefined ? position : String(listed.get(partition) ?? ifUnlisted)
     const query = { at, consistency: options.local === true ? 'local' : 'linearizable' } as const
-    return listed?.get(partition) ?? resolveOffset(options.cluster, { topic: topic.name, partition }, query)
+    return resolveOffset(options.cluster, { topic: topic.name, partition }, query)
   }
   const ranges: ExportRange[] = []
   const all = topic.partitions.map(({ partition }) => partition)
@@ -97,7 +96,7 @@ async function planExport(topic: Schemas['Topic'], options: ExportOptions): Prom
   return { topic: topic.name, topicId: topic.id, term: historyOf(topic).term, selection, ranges, bytes: 0 }
 }
 
-/** Writes one partition after another, resuming streams that break or end early. Returns the number of records. */
+/** Writes one partition after another, resuming streams that break. Returns the number of records. */
 async function copy(
   { topic, selection, ranges }: ExportProgress,
   file: ExportFile | undefined,
@@ -108,18 +107,28 @@ async function copy(
   const bar = file === undefined && process.stdout.isTTY ? undefined : recordProgressBar(total)
   let recordCount = 0
   let offsetCount = 0
+  const advance = (range: ExportRange, nextOffset: number): void => {
+    offsetCount += nextOffset - range.nextOffset
+    range.nextOffset = nextOffset
+    bar?.update(offsetCount, { recordCount })
+  }
   const copyRange = async (range: ExportRange, onProgress: () => void): Promise<void> => {
-    for await (const part of partsOf(options.cluster, topic, selection, range)) {
-      const lines = part.lines.map(({ line }) => line)
+    if (range.nextOffset === range.untilOffset) return
+    const read = {
+      partition: range.partition,
+      from: String(range.nextOffset),
+      until: String(range.untilOffset),
+    }
+    for await (const records of options.cluster.stream(topic, { ...read, ...selection })) {
+      const lines = records.map(({ line }) => line)
       if (file === undefined) for (const line of lines) output.line(line)
       await (file?.write(lines) ?? output.drained())
-      offsetCount += part.nextOffset - range.nextOffset
-      range.nextOffset = part.nextOffset
       recordCount += lines.length
-      bar?.update(offsetCount, { recordCount })
+      advance(range, records.at(-1)!.record.offset + 1)
       if (file?.isCheckpointDue === true) await file.checkpoint(ranges)
       onProgress()
     }
+    advance(range, range.untilOffset)
   }
   try {
     for (const range of ranges)
@@ -132,40 +141,6 @@ async function copy(
     throw error
   } finally {
     bar?.stop()
-  }
-}
-
-/**
- * Yields batches of a range's records, each with the next offset to read. A streaming read is faster than paged reads, but does not report
- * the offsets that it skipped. So paged reads are used if records are filtered, and if the stream ends before the range does, because of an
- * offset gap or a lagging broker. Fails with exit code `tryAgain` if the broker has not caught up.
- */
-async function* partsOf(
-  cluster: ClusterClient,
-  topic: string,
-  selection: SelectionOptions | undefined,
-  { partition, nextOffset, untilOffset }: ExportRange,
-): AsyncGenerator<{ readonly lines: readonly RecordLine[]; readonly nextOffset: number }> {
-  if (selection === undefined && nextOffset < untilOffset)
-    for await (const lines of cluster.stream(topic, { from: String(nextOffset), partition })) {
-      if (lines[0]!.record.offset < nextOffset)
-        throw new CommandError(
-          EXIT.internal,
-          `Expected offset ${nextOffset} or later, got ${lines[0]!.record.offset}.`,
-        )
-      nextOffset = Math.min(untilOffset, lines.at(-1)!.record.offset + 1)
-      yield { lines: lines.filter(({ record }) => record.offset < untilOffset), nextOffset }
-      if (nextOffset === untilOffset) return
-    }
-  while (nextOffset < untilOffset) {
-    const range = { from: String(nextOffset), until: String(untilOffset), limit: 1_000 }
-    const page = await fetchPartitionPage(cluster, { topic, partition }, range, selection)
-    if (page.nextOffset <= nextOffset)
-      throw new CommandError(EXIT.tryAgain, `Partition ${partition} of ${topic} ends at ${nextOffset}.`, {
-        hint: `This broker has not caught up to offset ${untilOffset}. Try another broker with --url.`,
-      })
-    nextOffset = page.nextOffset
-    yield page
   }
 }
 
