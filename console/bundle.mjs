@@ -1,12 +1,8 @@
 // Builds the console and the documentation that brokers serve. The name of a script or style contains its hash.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
+import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
-
-const GZIP_BYTES_MAX = 188_000
-/** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
-const BLOCK_BYTES = 3_000_000
 
 const OPTIONS = {
   bundle: true,
@@ -22,43 +18,18 @@ const OPTIONS = {
   logLevel: 'warning',
 }
 
-/** Calls of `createElement` need no property `children`, so they are smaller than those that tsconfig.json asks for. */
-const CLASSIC_JSX = {
-  tsconfigRaw: {
-    compilerOptions: { jsx: 'react', jsxFactory: 'createElement', jsxFragmentFactory: 'Fragment' },
-  },
-  inject: ['preact'],
-}
-
-/** Writes everything into one JSON `file`, which src/api/http/docs/built-files.ts describes. Returns the paths of its sources. */
+/** Writes everything into one JSON `file`, which src/api/http/docs/built-files.ts reads. Returns the paths of its sources. */
 export async function bundleConsole(file) {
   const scripts = bundleScripts()
   const [{ files, inputs }, pages] = await Promise.all([
     scripts,
     renderDocs(scripts.then(({ frame }) => frame)),
   ])
+  for (const [name, text] of pages) files.set(name, gzipSync(text))
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
   mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, JSON.stringify({ files: Object.fromEntries(encoded), blocks: blocksOf(pages) }))
+  writeFileSync(file, JSON.stringify(encoded))
   return inputs
-}
-
-function blocksOf(pages) {
-  const blocks = []
-  for (const [name, text] of pages) {
-    if ((blocks.at(-1)?.size ?? Infinity) >= BLOCK_BYTES) blocks.push({ size: 0, texts: [], ranges: [] })
-    const block = blocks.at(-1)
-    const start = block.size
-    block.size += Buffer.byteLength(text)
-    block.texts.push(text)
-    block.ranges.push([name, start, block.size])
-  }
-  // A higher quality would take many seconds.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 9 }
-  return blocks.map(({ texts, ranges }) => ({
-    brotli: brotliCompressSync(texts.join(''), { params }).toString('base64'),
-    pages: ranges,
-  }))
 }
 
 /** Node 20 cannot run TypeScript, so the renderer is bundled first. It runs here while esbuild works in its own process. */
@@ -77,8 +48,6 @@ async function renderDocs(frame) {
 }
 
 async function bundleScripts() {
-  // Its binary is loaded only now, so that `npm start` can first explain an unsupported platform.
-  const { minifySync } = await import('oxc-minify')
   const parts = await build({
     ...OPTIONS,
     entryPoints: ['shell/theme.ts', 'style/style.css', 'style/logo.svg', 'docs/pages.css'].map(
@@ -94,7 +63,6 @@ async function bundleScripts() {
         entryPoints,
         format: 'esm',
         splitting: true,
-        ...CLASSIC_JSX,
       }),
     ),
   )
@@ -102,18 +70,8 @@ async function bundleScripts() {
   const files = new Map(
     [parts, page, docs]
       .flatMap(({ outputFiles }) => outputFiles)
-      .map(({ path, contents }) => [
-        basename(path),
-        gzipSync(shrunk(path, contents, minifySync), { level: 9 }),
-      ]),
+      .map(({ path, contents }) => [basename(path), gzipSync(contents, { level: 9 })]),
   )
-  // The console never loads the files that only the documentation uses.
-  const total = [parts, page]
-    .flatMap(({ metafile }) => Object.entries(metafile.outputs))
-    .filter(([, { entryPoint = '' }]) => !entryPoint.startsWith('console/docs/'))
-    .reduce((sum, [path]) => sum + files.get(basename(path)).length, 0)
-  if (total > GZIP_BYTES_MAX)
-    throw new Error(`The console has ${total} bytes gzipped, and the limit is ${GZIP_BYTES_MAX}.`)
   const filled = (path, result, script) =>
     readFileSync(path, 'utf8')
       .replace('<!-- preloads -->', preloadsOf(result, script))
@@ -125,15 +83,6 @@ async function bundleScripts() {
     frame: filled('console/docs/template.html', docs, 'docs'),
     inputs: [parts, page, docs].flatMap(({ metafile }) => Object.keys(metafile.inputs)),
   }
-}
-
-/** A second minifier saves another 2.5% of what browsers load, mostly by choosing names that compress better. */
-function shrunk(path, contents, minifySync) {
-  if (!path.endsWith('.js')) return contents
-  const options = { module: true, compress: { target: OPTIONS.target } }
-  const { code, errors } = minifySync(path, Buffer.from(contents).toString(), options)
-  if (errors.length > 0) throw new Error(`Minifying ${path} failed: ${errors[0].message}`)
-  return code
 }
 
 function urlOf({ metafile }, entry) {

@@ -29,9 +29,9 @@ export function buildDebianPackage(tarball: string, out: string, options: Debian
   const home = join(root, 'usr/lib/synod')
   fetchNode(architecture, join(home, 'node'))
   const unneeded = [
-    'darwin-*',
-    architecture === 'amd64' ? 'linux-arm64' : 'linux-x64',
-    '*.musl.node',
+    '*darwin-*',
+    architecture === 'amd64' ? '*linux-arm64*' : '*linux-x64*',
+    '*musl.node',
     ...SYSTEMD_UNITS,
   ]
   const excludes = unneeded.map((pattern) => `--exclude=${pattern}`)

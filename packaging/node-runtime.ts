@@ -1,7 +1,4 @@
-import { createHash } from 'node:crypto'
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { PackagingError, runProgram } from './programs.ts'
+import { fetchNpmFiles } from './programs.ts'
 
 /** The Node of the Debian package. The Dockerfile names the same major version. */
 export const NODE_VERSION = '26.10.0'
@@ -27,19 +24,5 @@ export const THIS_ARCHITECTURE: Architecture = process.arch === 'arm64' ? 'arm64
 /** Downloads Node and puts `bin/node` and `LICENSE` into the folder. */
 export function fetchNode(architecture: Architecture, folder: string): void {
   const { name, integrity } = BUILDS[architecture]
-  mkdirSync(folder, { recursive: true })
-  runProgram('npm', ['pack', '--prefer-offline', '--loglevel=error', `${name}@${NODE_VERSION}`], folder)
-  const tarball = join(folder, `${name}-${NODE_VERSION}.tgz`)
-  if (`sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}` !== integrity)
-    throw new PackagingError(`${name} ${NODE_VERSION} does not have the hash in packaging/node-runtime.ts.`)
-  runProgram('tar', [
-    '-xzf',
-    tarball,
-    '-C',
-    folder,
-    '--strip-components=1',
-    'package/bin/node',
-    'package/LICENSE',
-  ])
-  rmSync(tarball)
+  fetchNpmFiles({ name, version: NODE_VERSION, integrity }, ['bin/node', 'LICENSE'], folder)
 }

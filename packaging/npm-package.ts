@@ -2,10 +2,18 @@ import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { VERSION } from '../src/base/version.ts'
 import { bundledLibraries, licensesText } from './libraries.ts'
-import { runProgram } from './programs.ts'
+import { fetchNpmFiles, runProgram, type PinnedPackage } from './programs.ts'
 
 /** The fields of the repository's package.json that the package keeps. */
 const FIELDS = ['name', 'version', 'description', 'keywords', 'license', 'type', 'engines', 'bin', 'exports']
+
+export const CHECKSUM_PLATFORMS = [
+  'linux-x64-gnu',
+  'linux-x64-musl',
+  'linux-arm64-gnu',
+  'darwin-x64',
+  'darwin-arm64',
+]
 
 export const SYSTEMD_UNITS = ['synod.service', 'synod-backup.service', 'synod-backup.timer']
 
@@ -15,6 +23,7 @@ export function buildNpmPackage(out: string): string {
   const manifest = Object.entries(JSON.parse(readFileSync('package.json', 'utf8')) as object)
   cpSync('dist/synod', join(folder, 'dist/synod'), { recursive: true, filter: isShipped })
   writeTestingTypes(join(folder, 'dist/synod'))
+  addChecksumLibraries(join(folder, 'dist/synod/native/crc32'))
   for (const name of ['README.md', 'LICENSE']) cpSync(name, join(folder, name))
   for (const unit of SYSTEMD_UNITS) cpSync(join('packaging', unit), join(folder, unit))
   cpSync('packaging/monitoring', join(folder, 'monitoring'), { recursive: true })
@@ -26,6 +35,17 @@ export function buildNpmPackage(out: string): string {
   runProgram('npm', ['pack', '--pack-destination', '..'], folder)
   rmSync(folder, { recursive: true })
   return join(out, `synod-${VERSION}.tgz`)
+}
+
+/** The bundle has the library for Kafka's checksum only for this machine, but the package must be fast on every platform. */
+function addChecksumLibraries(folder: string): void {
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8')) as {
+    packages: Record<string, PinnedPackage>
+  }
+  for (const platform of CHECKSUM_PLATFORMS) {
+    const name = `@node-rs/crc32-${platform}`
+    fetchNpmFiles({ ...packages[`node_modules/${name}`]!, name }, [`crc32.${platform}.node`], folder)
+  }
 }
 
 function writeTestingTypes(folder: string): void {

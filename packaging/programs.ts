@@ -1,4 +1,7 @@
 import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** A failure whose message says everything. It is printed without a stack trace. */
 export class PackagingError extends Error {}
@@ -24,4 +27,26 @@ export function runCommand(main: () => void): void {
     process.stderr.write(`${error.message}\n`)
     process.exitCode = 1
   }
+}
+
+export interface PinnedPackage {
+  readonly name: string
+  readonly version: string
+  /** As in a lockfile: `sha512-…`. */
+  readonly integrity: string
+}
+
+/** Downloads an npm package of any platform, and unpacks these of its files into the folder. */
+export function fetchNpmFiles(pinned: PinnedPackage, files: readonly string[], folder: string): void {
+  const spec = `${pinned.name}@${pinned.version}`
+  mkdirSync(folder, { recursive: true })
+  const tarball = join(
+    folder,
+    runProgram('npm', ['pack', '--prefer-offline', '--loglevel=error', spec], folder).trim(),
+  )
+  if (`sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}` !== pinned.integrity)
+    throw new PackagingError(`${spec} does not have the pinned hash.`)
+  const members = files.map((file) => `package/${file}`)
+  runProgram('tar', ['-xzf', tarball, '-C', folder, '--strip-components=1', ...members])
+  rmSync(tarball)
 }

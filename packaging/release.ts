@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildClientPackages } from './client-packages.ts'
 import { buildDebianPackage } from './debian-package.ts'
 import { buildHelmChart } from './helm-chart.ts'
 import { billOfMaterials, bundledLibraries } from './libraries.ts'
@@ -15,6 +14,13 @@ import { changelogSection, openSteps, versionProblems } from './release-checks.t
 const USAGE = 'Usage: npm run release -- VERSION [--dry-run]'
 
 const list = (title: string, items: readonly string[]): string => [title, ...items].join('\n  ')
+
+/** Builds the four client libraries, and returns the paths of their files. */
+function buildClientPackages(): string[] {
+  for (const language of ['typescript', 'python', 'go', 'java'])
+    runProgram('sh', [resolve('clients/pack.sh'), language], OUT)
+  return readdirSync(OUT).flatMap((name) => (/^synod[-_]client-/.test(name) ? join(OUT, name) : []))
+}
 
 function write(name: string, text: string): string {
   writeFileSync(join(OUT, name), text)
@@ -31,7 +37,7 @@ function buildFiles(version: string): string {
       announce(buildDebianPackage(tarball, OUT, { architecture, compression: 'xz' })),
     ),
     announce(buildHelmChart(OUT)),
-    ...buildClientPackages(OUT).map(announce),
+    ...buildClientPackages().map(announce),
     write(`synod-${version}.cdx.json`, `${JSON.stringify(billOfMaterials(bundledLibraries()), null, 2)}\n`),
   ]
   const sumOf = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex')

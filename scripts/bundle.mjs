@@ -1,8 +1,10 @@
 // Puts the command and the broker, with the libraries that they use, into one folder that needs only Node: dist/synod. A broker is
 // ready in half the time when it does not look for 500 modules. Tests of single modules run what transpile.mjs writes. Tests of processes
 // run this folder, and the packages contain it.
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { build, transform } from 'esbuild'
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { decode } from '@jridgewell/sourcemap-codec'
+import { build } from 'esbuild'
 import { bundleConsole } from '../console/bundle.mjs'
 
 // esbuild's process inherits this. It lives for a second, and would spend a quarter of that on collecting garbage.
@@ -33,7 +35,12 @@ const nativeLibraries = {
     }))
     // On another platform this throws, and the broker computes the checksums in JavaScript.
     bundler.onLoad({ filter: /@node-rs[\\/]crc32[\\/]index\.js$/ }, () => ({
-      contents: `module.exports = require(${folderOf('crc32')} + '/' + process.platform + '-' + process.arch + '.node')`,
+      contents: `const name = ${folderOf('crc32')} + '/crc32.' + process.platform + '-' + process.arch
+      try {
+        module.exports = require(name + (process.platform === 'linux' ? '-gnu.node' : '.node'))
+      } catch {
+        module.exports = require(name + '-musl.node')
+      }`,
     }))
     bundler.onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({
       contents: `try {
@@ -55,63 +62,30 @@ const englishOnly = {
   },
 }
 
-const FOR_NODE = {
+const brokerBuild = build({
+  // A thread runs the second one, so no module imports it.
+  entryPoints: ['src/cli/main.ts', 'src/services/log/blocks/parquet-worker.ts'],
+  entryNames: '[name]',
+  outdir: OUT,
   bundle: true,
+  // Each command stays apart, so that none waits for another's code.
+  splitting: true,
   format: 'esm',
   platform: 'node',
   target: 'node20',
   conditions: ['synod-source', 'module'],
-  metafile: true,
   // Some libraries are CommonJS, and ask for modules of Node.
   banner: {
-    js: "import { createRequire } from 'node:module'; const bundleUrl = import.meta.url, require = createRequire(bundleUrl);",
+    js: "import { createRequire as createBundleRequire } from 'node:module'; const bundleUrl = import.meta.url, require = createBundleRequire(bundleUrl);",
   },
+  // LICENSES.txt has the licences.
+  legalComments: 'none',
+  sourcemap: 'external',
+  sourcesContent: false,
+  metafile: true,
+  write: false,
   logLevel: 'warning',
-}
-
-/**
- * Large libraries that few processes load. Each becomes one minified file. The main build would leave them unminified, and split them at
- * each dynamic import.
- */
-const APART = [
-  { imported: '.*/aws-library.ts', entry: 'src/base/object-store/aws-library.ts', file: 'aws-library.js' },
-  // A thread runs this one, so no module imports it.
-  { entry: 'src/services/log/blocks/parquet-worker.ts', file: 'parquet-worker.js' },
-  {
-    imported: '.*/json-schema/validator.ts',
-    entry: 'src/base/json-schema/validator.ts',
-    file: 'schema-validator.js',
-  },
-]
-const apartBuilds = APART.map(({ entry, file }) =>
-  build({
-    ...FOR_NODE,
-    entryPoints: [entry],
-    outfile: `${OUT}/${file}`,
-    mainFields: ['module', 'main'],
-    minify: true,
-  }),
-)
-const librariesApart = {
-  name: 'libraries apart',
-  setup(bundler) {
-    for (const { imported, file } of APART.filter((each) => 'imported' in each))
-      bundler.onResolve({ filter: new RegExp(`^${imported}$`) }, () => ({
-        path: `./${file}`,
-        external: true,
-      }))
-  },
-}
-
-const brokerBuild = build({
-  ...FOR_NODE,
-  entryPoints: ['src/cli/main.ts'],
-  entryNames: '[name]',
-  outbase: '.',
-  outdir: OUT,
-  // Each command stays apart, so that none waits for another's code.
-  splitting: true,
-  plugins: [nativeLibraries, englishOnly, librariesApart],
+  plugins: [nativeLibraries, englishOnly],
 })
 
 /** `synod/testing` is CommonJS, because Jest cannot load anything else by default. */
@@ -124,32 +98,33 @@ const testingBuild = build({
   define: { 'import.meta.dirname': '__dirname' },
 })
 
-const [{ metafile }, apart, consoleSources] = await Promise.all([
+/** Reduces a source map to the table that src/cli/process/stack-traces.ts reads. */
+function lineTableOf(sourceMap) {
+  const { sources, mappings } = JSON.parse(sourceMap)
+  const starts = decode(mappings).map(([first = []]) => first)
+  return JSON.stringify({
+    sources: sources.map((path) => join(OUT, path)),
+    indexes: starts.map(([, index = -1]) => index),
+    lines: starts.map(([, , line = 0]) => line + 1),
+  })
+}
+
+/** One character beyond ASCII would make V8 keep the whole file with two bytes per character. */
+function inAscii(code) {
+  return code.replace(/[\u0080-\uffff]/g, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+const [{ metafile, outputFiles }, consoleSources] = await Promise.all([
   brokerBuild,
-  Promise.all(apartBuilds),
   bundleConsole(`${OUT}/console.json`),
   testingBuild,
 ])
-// Comments are a tenth of the compressed code, and esbuild drops them only with the whitespace. The second pass brings the lines
-// back, which stack traces need. LICENSES.txt has the licences.
-const withoutComments = async (code) =>
-  (await transform((await transform(code, { minifyWhitespace: true, legalComments: 'none' })).code)).code
-// One character beyond ASCII would make V8 keep the whole file with two bytes per character.
-const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-await Promise.all(
-  Object.keys(metafile.outputs).map(async (file) => {
-    const code = await withoutComments(readFileSync(file, 'utf8'))
-    writeFileSync(file, code.replace(/[\u0080-\uffff]/g, escaped))
-  }),
-)
+for (const { path, text } of outputFiles)
+  if (path.endsWith('.map')) writeFileSync(path.replace(/map$/, 'lines'), lineTableOf(text))
+  else writeFileSync(path, inAscii(text))
+chmodSync(`${OUT}/main.js`, 0o755)
 // The packages list the licences of these files.
-writeFileSync(
-  'dist/bundled.json',
-  JSON.stringify([
-    ...Object.keys(Object.assign({}, metafile.inputs, ...apart.map((each) => each.metafile.inputs))),
-    ...consoleSources,
-  ]),
-)
+writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
 
 // Removed first, because overwriting a binary would crash the brokers that have loaded it.
 rmSync(`${OUT}/native`, { recursive: true, force: true })
@@ -160,14 +135,9 @@ for (const [name, platforms] of Object.entries(NATIVE)) {
     if (existsSync(from)) cpSync(from, `${OUT}/native/${name}/${folder}`, { recursive: true })
   }
 }
-// npm installs this library only for the platform that builds.
-const crc32 = existsSync('node_modules/@node-rs')
-  ? readdirSync('node_modules/@node-rs', { recursive: true })
-  : []
-const crc32Binary = crc32.find((file) => /crc32\.[\w-]+\.node$/.test(file))
-if (crc32Binary !== undefined)
-  cpSync(
-    `node_modules/@node-rs/${crc32Binary}`,
-    `${OUT}/native/crc32/${process.platform}-${process.arch}.node`,
-  )
+// npm installs this library only for the platform that builds. packaging/npm-package.ts adds the others.
+if (existsSync('node_modules/@node-rs'))
+  for (const file of readdirSync('node_modules/@node-rs', { recursive: true }))
+    if (file.endsWith('.node'))
+      cpSync(`node_modules/@node-rs/${file}`, `${OUT}/native/crc32/${basename(file)}`)
 cpSync('openapi/openapi.yaml', `${OUT}/openapi.yaml`)

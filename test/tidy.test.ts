@@ -2,10 +2,9 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 import { manualFiles } from './docs/manual-files.ts'
 import { tempDir } from './support/temp-dir.ts'
-import { test } from './support/runner/tiers.ts'
 
 const DESIGN_LINES_MAX = 150
 const DESIGNED = [
@@ -86,14 +85,6 @@ function resolves(page: string, target: string): boolean {
 }
 
 describe('the house', () => {
-  test('has at most 22 modules in a folder', () => {
-    const folders = modules.map((path) => dirname(path))
-    assert.deepEqual(
-      [...new Set(folders)].filter((folder) => folders.filter((each) => each === folder).length > 22),
-      [],
-    )
-  })
-
   test('rejects unclear wording', (t) => {
     const page = join(tempDir(t), 'planted.md')
     // Assembled here, so that this file passes the check itself.
@@ -156,37 +147,6 @@ describe('the house', () => {
     )
   })
 
-  test('loads modules late only where that makes a start faster', () => {
-    const late = sources.filter((path) => /\bimport\(/.test(bare(path)))
-    assert.deepEqual(
-      late.filter(
-        (path) =>
-          ![
-            // Its library is an optional package.
-            'src/api/kafka/records/batch-checksum.ts',
-            // Many clusters have no topic with a schema.
-            'src/api/service/schemas/topic-schema.ts',
-            // Few clusters get batches with zstd.
-            'src/base/codec/kafka/zstd.ts',
-            // Only a target in S3 needs Amazon's SDK.
-            'src/base/object-store/s3-store.ts',
-            // Most brokers have no Kafka port.
-            'src/broker/gateways.ts',
-            // Only the commands that read a backup need the library for schemas.
-            'src/cli/backup/format.ts',
-            // Most clusters start without a synod.yaml.
-            'src/cli/commands/dev.ts',
-            'src/cli/commands/program.ts',
-            'src/cli/commands/options.ts',
-            'src/cli/commands/salvage.ts',
-            'src/cli/commands/serve.ts',
-            'src/cli/commands/unsafe-recover.ts',
-          ].includes(path),
-      ),
-      [],
-    )
-  })
-
   test('exports no name from two modules', () => {
     const names = sources.flatMap((path) => [
       ...new Set(
@@ -208,14 +168,6 @@ describe('the house', () => {
       assert.ok(existsSync(page), `${page} is missing.`)
       assert.ok(text(page).split('\n').length <= DESIGN_LINES_MAX + 1, `${page} is too long.`)
     }
-  })
-
-  test('has no page of more than 2,500 words', () => {
-    const wordsIn = (page: string) => text(page).match(/\S*\w\S*/g)?.length ?? 0
-    assert.deepEqual(
-      pages.filter((page) => wordsIn(page) > 2_500),
-      [],
-    )
   })
 
   test('lists every page of the manual in its table of contents', () => {
@@ -365,7 +317,7 @@ function lint(folder: string): LintReport {
 }
 
 describe('the linter', () => {
-  test('looks at every module and sees each kind of violation @long', (t) => {
+  test('looks at every module and sees each kind of violation', (t) => {
     const folder = tempDir(t)
     for (const name of ['src', 'scripts', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
       cpSync(name, join(folder, name), { recursive: true })

@@ -11,23 +11,21 @@ export interface Screen {
   readonly isStandalone?: true
 }
 
-// Loads most screens lazily. The overview is in the main bundle: its own chunk would split the shared code into many small files.
-const clusterScreens = () => import('./cluster-screens.ts')
-
+/** The overview is part of the first page. The other screens load after it. */
 export const SCREENS: readonly Screen[] = [
   { path: /^$/, load: () => Promise.resolve(Overview) },
-  { path: /^topics$/, load: async () => (await clusterScreens()).TopicList },
-  { path: /^topics\/([^/]+)$/, load: async () => (await clusterScreens()).Topic },
+  { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
+  { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },
   {
     path: /^topics\/([^/]+)\/(\d+)$/,
-    load: async () => (await clusterScreens()).Partition,
+    load: async () => (await import('../partition/partition.tsx')).Partition,
   },
-  { path: /^transactions$/, load: async () => (await clusterScreens()).Transactions },
-  { path: /^groups$/, load: async () => (await clusterScreens()).GroupList },
-  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await clusterScreens()).Group },
-  { path: /^brokers$/, load: async () => (await clusterScreens()).BrokerList },
-  { path: /^brokers\/(\d+)$/, load: async () => (await clusterScreens()).Broker },
-  { path: /^access(?:\/(issuers|audit))?$/, load: async () => (await clusterScreens()).Access },
+  { path: /^transactions$/, load: async () => (await import('../topics/transactions.tsx')).Transactions },
+  { path: /^groups$/, load: async () => (await import('../groups/group-list.tsx')).GroupList },
+  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await import('../groups/group.tsx')).Group },
+  { path: /^brokers$/, load: async () => (await import('../brokers/broker-list.tsx')).BrokerList },
+  { path: /^brokers\/(\d+)$/, load: async () => (await import('../brokers/broker.tsx')).Broker },
+  { path: /^access(?:\/(issuers|audit))?$/, load: async () => (await import('../access/access.tsx')).Access },
   {
     path: /^login\/([^/]+)$/,
     isStandalone: true,
@@ -36,6 +34,6 @@ export const SCREENS: readonly Screen[] = [
   {
     path: /^learn(?:\/([1-9]))?$/,
     isStandalone: true,
-    load: async () => (await import('./learn-screen.ts')).Learn,
+    load: async () => (await import('../learn/learn.tsx')).Learn,
   },
 ]

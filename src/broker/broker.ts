@@ -25,7 +25,7 @@ import type { Ports } from '../api/service/ports.ts'
 import type { Pool } from '../base/pools/pool.ts'
 import { ManagementServer } from '../api/http/management.ts'
 import type { GatewayOptions } from '../api/http/options.ts'
-import { createLogger, type Logger } from '../base/observability/logger.ts'
+import { createLogger, type Logger, type LoggerOptions } from '../base/observability/logger.ts'
 import { createMetrics, type Metrics } from '../base/observability/metrics.ts'
 import { countStages, type Stages } from '../base/observability/stages.ts'
 import { asError, SynodError } from '../base/errors.ts'
@@ -44,7 +44,9 @@ import type { Recovery, RecoveryRequest } from '../services/metadata/port/operat
 const ASK_CONTROLLER_MS = 1_000
 
 /** The options supplied by the process that started this broker. */
-type Parent = Partial<Pick<GatewayOptions, 'dev' | 'machine'>>
+type Parent = Partial<Pick<GatewayOptions, 'dev' | 'machine'>> & {
+  readonly log?: Pick<LoggerOptions, 'write'>
+}
 
 /** A handle to a started broker. `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
@@ -152,8 +154,9 @@ class Broker implements RunningBroker {
 
   static async open(config: BrokerConfig, parent: Parent, { isRecovering = false } = {}): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
-    const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
-    const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
+    const log = { ...parent.log, facts: { broker: config.brokerId } }
+    const logger = createLogger({ ...log, level: config.logLevel })
+    const auditLogger = createLogger({ ...log, level: 'info' })
     const secrets = new BrokerSecrets(config, auditLogger)
     const metrics = createMetrics({ withProcess: true })
     const stages = countStages(metrics)
@@ -223,7 +226,8 @@ class Broker implements RunningBroker {
     storeEvents.on('damage', (report) => monitors.damage.onDamage(report))
     secrets.on('change', (change) => this.#secretsChanged(change))
     this.#gateways = new Gateways(config, this.#composition.ports, {
-      ...parent,
+      dev: parent.dev,
+      machine: parent.machine,
       tls: secrets.tls.public,
       secondKafkaTls: secrets.tls['kafka.second'],
       metrics: () => metrics.render(),

@@ -1,14 +1,14 @@
 #!/usr/bin/env node
 import { runProgram } from './commands/program.ts'
-import { disableProto } from './process/broker-process.ts'
 import { processOutput } from './process/output.ts'
 import { ignoreReloadSignals, keepDebuggerClosed, stopWithNpx } from './process/signals.ts'
+import { stackWithSourceLines } from './process/stack-traces.ts'
 
 const args = process.argv.slice(2)
 /** These commands keep running when their output cannot be written. */
 const isServer = args[0] === 'dev' || args[0] === 'serve'
 
-if (args[0] === 'serve') disableProto()
+Error.prepareStackTrace = stackWithSourceLines
 keepDebuggerClosed()
 stopWithNpx()
 if (isServer) ignoreReloadSignals()

@@ -25,7 +25,7 @@ export interface ServedBroker {
   stop(): Promise<Ending>
 }
 
-/** The flags of Node and the variables with which `synod serve ARGS` would restart itself. On Node 20 it cannot. */
+/** The flags of Node and the variables with which `synod serve ARGS` would restart itself. Passing them saves that restart. */
 export function processOptionsFor(args: readonly string[]): ReturnType<typeof brokerProcess> {
   const memory = args.find((_, at) => args[at - 1] === '--memory') ?? DEFAULT_MEMORY
   return brokerProcess({ execArgv: [], env: {} }, parseSize(memory)!)
@@ -34,11 +34,9 @@ export function processOptionsFor(args: readonly string[]): ReturnType<typeof br
 /** Starts a broker on free ports with this data folder. The caller must stop it. */
 export async function launchBroker(folder: string, args: readonly string[] = []): Promise<ServedBroker> {
   const settings = ['--broker-id', '1', '--data-folder', folder, '--public-port', '0', '--internal-port', '0']
-  const child = spawn(
-    process.execPath,
-    [...processOptionsFor(args).execArgv, MAIN, 'serve', '--ready-json', ...settings, ...args],
-    { stdio: ['pipe', 'pipe', 'pipe'] },
-  )
+  const child = spawn(process.execPath, [MAIN, 'serve', '--ready-json', ...settings, ...args], {
+    stdio: ['pipe', 'pipe', 'pipe'],
+  })
   let stderr = ''
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString()))
   const ended = (once(child, 'close') as Promise<[number | null, NodeJS.Signals | null]>).then(

@@ -23,11 +23,15 @@ export function brokerConnectionsWithin(openFilesMax: number): number {
   return Math.max(BROKER_CONNECTIONS_MIN, Math.floor(openFilesMax * BROKERS_SHARE))
 }
 
+let known: number | undefined
+
 /** The file descriptor limit of this process. Infinity if it is unlimited or unknown. */
 export function openFilesMax(): number {
+  // The report takes about 10 ms, and describes every open socket.
+  if (known !== undefined) return known
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft?: unknown } }
   }
   const limit = userLimits?.open_files?.soft
-  return typeof limit === 'number' ? limit : Infinity
+  return (known = typeof limit === 'number' ? limit : Infinity)
 }

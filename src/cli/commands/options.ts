@@ -75,7 +75,7 @@ export async function adminClusterOf(
   const isAsked = config !== undefined || data !== undefined
   if (!isAsked && !isInBrokerEnvironment()) return clusterOf(command)
   // Loaded late, because the schema of the settings would slow down the start of every command.
-  const { asAdministrator, brokerOfDevFolder, brokerOfSettings } = await import('./heavy.ts')
+  const { asAdministrator, brokerOfDevFolder, brokerOfSettings } = await import('./local-broker.ts')
   const broker =
     data === undefined
       ? brokerOfSettings({ file: config, env: process.env, flags })

@@ -8,10 +8,6 @@ import { printable } from '../process/text.ts'
 
 type AddCommand = (program: Command, output: Output) => void
 
-const light = () => import('./light.ts')
-const subscribing = () => import('./subscribing.ts')
-const heavy = () => import('./heavy.ts')
-
 /** Commands are loaded on demand to keep the start fast. */
 const COMMANDS: Readonly<
   Record<string, { readonly summary: string; readonly load: () => Promise<AddCommand> }>
@@ -30,55 +26,64 @@ const COMMANDS: Readonly<
   },
   topic: {
     summary: 'list, create, show, change, trim, erase, export, import and delete topics',
-    load: async () => (await light()).addTopic,
+    load: async () => (await import('./topic.ts')).addTopic,
   },
-  group: { summary: 'inspect and manage consumer groups', load: async () => (await light()).addGroup },
+  group: {
+    summary: 'inspect and manage consumer groups',
+    load: async () => (await import('./group/group.ts')).addGroup,
+  },
   webhook: {
     summary: 'send the records of a topic to a URL',
-    load: async () => (await light()).addWebhook,
+    load: async () => (await import('./webhook.ts')).addWebhook,
   },
   backup: {
     summary: 'back up a running cluster to a folder or to S3, and restore it',
-    load: async () => (await light()).addBackup,
+    load: async () => (await import('./backup/backup.ts')).addBackup,
   },
   archive: {
     summary: 'show the archive, and pause or resume its deletions',
-    load: async () => (await light()).addArchive,
+    load: async () => (await import('./archive.ts')).addArchive,
   },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
-    load: async () => (await light()).addPartition,
+    load: async () => (await import('./partition.ts')).addPartition,
   },
-  broker: { summary: 'list, drain and remove brokers', load: async () => (await light()).addBroker },
+  broker: {
+    summary: 'list, drain and remove brokers',
+    load: async () => (await import('./broker.ts')).addBroker,
+  },
   operation: {
     summary: 'list, wait for and cancel long-running operations',
-    load: async () => (await light()).addOperation,
+    load: async () => (await import('./operation.ts')).addOperation,
   },
   'api-key': {
     summary: 'create, list, change and revoke API keys',
-    load: async () => (await light()).addKey,
+    load: async () => (await import('./access/key.ts')).addKey,
   },
-  token: { summary: 'create short-lived tokens', load: async () => (await light()).addToken },
+  token: {
+    summary: 'create short-lived tokens',
+    load: async () => (await import('./access/key.ts')).addToken,
+  },
   issuer: {
     summary: 'accept JWTs or client certificates',
-    load: async () => (await heavy()).addIssuer,
+    load: async () => (await import('./access/issuer.ts')).addIssuer,
   },
   whoami: {
     summary: 'show your credentials and their grants',
-    load: async () => (await light()).addWhoami,
+    load: async () => (await import('./access/whoami.ts')).addWhoami,
   },
   doctor: {
     summary: 'check this machine, the settings and the cluster',
-    load: async () => (await heavy()).addDoctor,
+    load: async () => (await import('./doctor.ts')).addDoctor,
   },
   config: {
     summary: 'show the settings of a broker',
-    load: async () => (await heavy()).addConfig,
+    load: async () => (await import('./config.ts')).addConfig,
   },
   tls: { summary: 'create and inspect certificates', load: async () => (await import('./tls.ts')).addTls },
   'unsafe-recover': {
     summary: 'recover from one broker after the others are lost',
-    load: async () => (await heavy()).addUnsafeRecover,
+    load: async () => (await import('./unsafe-recover.ts')).addUnsafeRecover,
   },
   salvage: {
     summary: 'save what is intact in a damaged data folder',
@@ -86,39 +91,39 @@ const COMMANDS: Readonly<
   },
   produce: {
     summary: 'store each input line as a record',
-    load: async () => (await light()).addProduce,
+    load: async () => (await import('./records/produce.ts')).addProduce,
   },
   schedule: {
     summary: 'set, list, show, run and cancel records for later',
-    load: async () => (await light()).addSchedule,
+    load: async () => (await import('./schedule.ts')).addSchedule,
   },
   transaction: {
     summary: 'list and abort open transactions',
-    load: async () => (await light()).addTransaction,
+    load: async () => (await import('./transaction.ts')).addTransaction,
   },
   tail: {
     summary: 'print records as they arrive',
-    load: async () => (await subscribing()).addTail,
+    load: async () => (await import('./records/tail.ts')).addTail,
   },
   value: {
     summary: 'get, set, delete and list the latest values of record keys',
-    load: async () => (await light()).addValue,
+    load: async () => (await import('./records/value.ts')).addValue,
   },
   work: {
     summary: 'run a command for each record of a consumer group',
-    load: async () => (await subscribing()).addWork,
+    load: async () => (await import('./work.ts')).addWork,
   },
   cluster: {
     summary: 'show the brokers and the controller',
-    load: async () => (await light()).addCluster,
+    load: async () => (await import('./cluster.ts')).addCluster,
   },
   kubernetes: {
     summary: 'the steps that the Helm chart runs in its pods',
-    load: async () => (await light()).addKubernetes,
+    load: async () => (await import('./kubernetes.ts')).addKubernetes,
   },
   completion: {
     summary: 'print a shell completion script',
-    load: async () => (await light()).addCompletion,
+    load: async () => (await import('./completion.ts')).addCompletion,
   },
 }
 

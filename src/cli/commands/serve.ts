@@ -4,7 +4,7 @@ import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/co
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { configFields, valueAt, type ConfigField } from '../../broker/config/schema.ts'
 import { listenerUrl } from '../client/probe.ts'
-import { restartAsBrokerProcess } from '../process/broker-process.ts'
+import { becomeBrokerProcess } from '../process/broker-process.ts'
 import { asCommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { STOP_SIGNALS } from '../process/signals.ts'
@@ -83,7 +83,7 @@ async function serve(options: ServeOptions, flags: ConfigFlags, output: Output):
     const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
     const named = configFields().map(({ path }) => path.endsWith('File') && valueAt(config, path))
     const files = [options.config, ...named].filter((file) => typeof file === 'string')
-    restartAsBrokerProcess(config.memory.budgetBytes, files)
+    becomeBrokerProcess(config.memory.budgetBytes, files)
     const stopRequested = stopRequest(options.readyJson === true)
     if (options.process !== undefined) {
       const [index = 0, count = 1] = options.process.split('/').map(Number)

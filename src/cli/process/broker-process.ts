@@ -1,5 +1,6 @@
 // The options of Node and of the C library that a broker runs with. Both read them only when the process starts.
 import { existsSync, statSync } from 'node:fs'
+import v8 from 'node:v8'
 import { memoryLimitBytes } from '../../broker/config/memory.ts'
 
 const MIB = 2 ** 20
@@ -12,6 +13,10 @@ const VARIABLES = {
 
 /** Node limits its heap to half of a container's memory, but never to less than this. */
 const NODE_HEAP_MIB_MIN = 256
+const SEMI_SPACE_MIB_MAX = 16
+/** V8 collects the heap whenever it has grown by this much. Its own limit of 300 % would let garbage exceed the budget. */
+const HEAP_GROWTH = '--heap-growing-percent=25'
+const HEAP_CHECK_MS = 250
 
 interface ProcessOptions {
   readonly execArgv: readonly string[]
@@ -27,18 +32,13 @@ export function brokerProcess(
   budgetBytes: number,
   limitBytes = memoryLimitBytes(),
 ): ProcessOptions {
-  const budgetMib = budgetBytes / MIB
   const heapMib = Math.floor(limitBytes / 2 / MIB)
   const flags = [
     // Stops prototype pollution through `__proto__`.
     '--disable-proto=delete',
-    // Limits V8's young generation, which is two semi-spaces. V8 would round a size up to a power of two.
-    `--max-semi-space-size=${Math.min(16, 2 ** Math.floor(Math.log2(Math.max(2, budgetMib / 128))))}`,
-    // V8 runs no full collection below this size. Record buffers count too, so with a small heap and without this minimum, followers
-    // spent a third of their CPU time on full collections.
-    `--initial-old-space-size=${Math.min(200, Math.floor(budgetMib / 10))}`,
-    // A larger heap is collected whenever it has grown by this much. V8's own limit of 300 % would let garbage exceed the budget.
-    '--heap-growing-percent=25',
+    `--max-semi-space-size=${semiSpaceMib(budgetBytes)}`,
+    `--initial-old-space-size=${smallHeapMib(budgetBytes)}`,
+    HEAP_GROWTH,
     // Node 20 has no mid-tier compiler, and by default takes a minute to optimize the code that runs once per batch. It takes as long again
     // when another kind of load has deoptimized that code. Later versions reject this flag.
     ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000'] : []),
@@ -46,6 +46,16 @@ export function brokerProcess(
   ]
   const missing = flags.filter((flag) => !isGiven(flag, given))
   return { execArgv: [...missing, ...given.execArgv], env: { ...VARIABLES, ...given.env } }
+}
+
+/** V8's young generation is two semi-spaces. V8 would round a size up to a power of two. */
+function semiSpaceMib(budgetBytes: number): number {
+  return Math.min(SEMI_SPACE_MIB_MAX, 2 ** Math.floor(Math.log2(Math.max(2, budgetBytes / MIB / 128))))
+}
+
+/** V8 runs no full collection below this size. Record buffers count too, so followers would spend a third of their CPU time on them. */
+function smallHeapMib(budgetBytes: number): number {
+  return Math.min(200, Math.floor(budgetBytes / MIB / 10))
 }
 
 function isGiven(flag: string, { execArgv, env }: ProcessOptions): boolean {
@@ -57,26 +67,37 @@ type Replaceable = { execve?: (file: string, args: readonly string[], env: Proce
 
 /**
  * Starts this program again with a broker's options, unless it has them. The new program replaces this one and keeps its
- * pid, so service managers and signals still reach the broker. The broker runs as it is where Node cannot do that, or if the new
- * program could not read one of the `files`.
+ * pid, so service managers and signals still reach the broker. Where Node cannot do that, or if the new program could not
+ * read one of the `files`, this process applies the options that matter for safety and memory to itself.
  */
-export function restartAsBrokerProcess(budgetBytes: number, files: readonly string[]): void {
+export function becomeBrokerProcess(budgetBytes: number, files: readonly string[]): void {
   const { execArgv, env } = brokerProcess(process, budgetBytes)
   const isComplete =
     execArgv.length === process.execArgv.length && Object.keys(VARIABLES).every((name) => name in process.env)
-  // A process that was started with `fork` does not restart, because it would lose the channel to its parent.
-  if (isComplete || process.platform === 'win32' || process.channel !== undefined) return
-  if (!files.every(isReadableAfterRestart)) return
+  if (isComplete) return
   const args = [process.execPath, ...execArgv, ...process.argv.slice(1)]
-  ;(process as Replaceable).execve?.(process.execPath, args, env)
+  // A process that was started with `fork` does not restart, because it would lose the channel to its parent.
+  if (process.platform !== 'win32' && process.channel === undefined && files.every(isReadableAfterRestart))
+    (process as Replaceable).execve?.(process.execPath, args, env)
+  if (!isGiven('--disable-proto', process)) Reflect.deleteProperty(Object.prototype, '__proto__')
+  if (semiSpaceMib(budgetBytes) < SEMI_SPACE_MIB_MAX / 2 && !isGiven('--max-semi-space-size', process))
+    limitHeapGrowth('--semi-space-growth-factor=1')
+  if (isGiven(HEAP_GROWTH, process)) return
+  // The wait replaces --initial-old-space-size, which V8 reads only at its start.
+  const timer = setInterval(() => {
+    if (v8.getHeapStatistics().used_heap_size < smallHeapMib(budgetBytes) * MIB) return
+    limitHeapGrowth(HEAP_GROWTH)
+    clearInterval(timer)
+  }, HEAP_CHECK_MS).unref()
+}
+
+/** Most flags must not change while V8 runs. It reads these two again at each collection. */
+function limitHeapGrowth(flag: typeof HEAP_GROWTH | '--semi-space-growth-factor=1'): void {
+  // oxlint-disable-next-line synod/public-interfaces -- No other interface limits the heap of a running process.
+  v8.setFlagsFromString(flag)
 }
 
 /** A pipe can be read only once, and a restart closes inherited descriptors. */
 function isReadableAfterRestart(file: string): boolean {
   return !/^\/(?:dev|proc\/self)\/fd\//.test(file) && existsSync(file) && statSync(file).isFile()
-}
-
-/** Has the effect of `--disable-proto=delete` in a process that was started without that flag. */
-export function disableProto(): void {
-  if (!isGiven('--disable-proto', process)) Reflect.deleteProperty(Object.prototype, '__proto__')
 }

@@ -46,13 +46,15 @@ test('every screen’s path gets the page, which browsers revalidate @long', asy
   assert.equal((await call('GET', '/console')).headers.get('location'), './console/')
 })
 
-test('the page’s files are immutable, and compressed for clients that accept it @long', async (t) => {
+test('the page’s files are small, immutable, and compressed for clients that accept it @long', async (t) => {
   const { call, refused, url } = await openGateway(t)
   const paths = (await call('GET', '/console/')).text.match(/\/console\/[\w-]+\.\w+/g) ?? []
   assert.ok(paths.length >= 4)
+  let sentBytes = 0
   for (const path of paths) {
     const { status, headers, bytes } = await call('GET', path)
     assert.deepEqual([status, headers.get('content-encoding')], [200, 'gzip'], path)
+    sentBytes += Number(headers.get('content-length'))
     // The worker's response has a policy that lists the brokers.
     assert.match(headers.get('cache-control') ?? '', path.includes('/worker-') ? /no-cache/ : /immutable/)
     const plain = await new Promise((resolve) =>
@@ -60,6 +62,7 @@ test('the page’s files are immutable, and compressed for clients that accept i
     )
     assert.equal(plain, String(bytes.length))
   }
+  assert.ok(sentBytes < 100_000, `The first page loads ${sentBytes} bytes.`)
   await refused('not-found', 'GET', '/console/main-OLDHASH.js')
   await refused('method-not-allowed', 'POST', '/console/topics')
 })

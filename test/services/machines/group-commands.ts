@@ -1,6 +1,6 @@
 import { toBytes } from '../../../src/base/codec/layout.ts'
 import type { LogRange, RecordRun, ShardCommand } from '../../../src/services/groups/machine/commands.ts'
-import { encodeProgress, PROGRESS } from '../../../src/services/groups/machine/copies/progress.ts'
+import { encodeProgress, PROGRESS } from '../../../src/services/groups/machine/progress.ts'
 import type { KafkaCommand } from '../../../src/services/groups/machine/kafka/commands.ts'
 import { recordsInRuns, toRuns } from '../../../src/services/groups/machine/runs.ts'
 import type { ShardMachine } from '../../../src/services/groups/machine/shard-machine.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { COMMAND_SHAPES } from '../../../src/services/groups/machine/command-checks.ts'
-import { encodeProgress } from '../../../src/services/groups/machine/copies/progress.ts'
+import { encodeProgress } from '../../../src/services/groups/machine/progress.ts'
 import { ShardMachine, type AppliedEntry } from '../../../src/services/groups/machine/shard-machine.ts'
 import type { ConsumerGroup, GroupPartition } from '../../../src/services/groups/machine/state.ts'
 import { KAFKA_GROUP_LIMITS } from '../../../src/services/groups/port/kafka.ts'

@@ -11,7 +11,7 @@ import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 
 const QUICK = ['npm', 'debian', 'compose', 'chart']
 /** These install a Debian system, start a control plane of Kubernetes or build all client libraries, which takes minutes. */
-const SLOW = ['installed', 'production', 'kubernetes', 'libraries']
+const SLOW = ['installed', 'podman', 'production', 'kubernetes', 'libraries']
 
 const { values, positionals } = parseArgs({ options: { all: { type: 'boolean' } }, allowPositionals: true })
 const names = positionals.length > 0 ? positionals : [...QUICK, ...(values.all === true ? SLOW : [])]

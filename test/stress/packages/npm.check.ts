@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
@@ -13,16 +13,16 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
 import { check, nodeProgram, npmTarball } from './tools.ts'
 
-test('the tarball has no dependencies and no scripts, and names the licences', (t) => {
+test('the tarball has no dependencies and no scripts, and names the licences', () => {
   const tarball = npmTarball()
   const files = runProgram('tar', ['-tzf', tarball]).split('\n')
-  t.diagnostic(`${files.length} files, ${statSync(tarball).size} bytes`)
-
   const text = (name: string): string => runProgram('tar', ['-xzOf', tarball, `package/${name}`])
   assert.doesNotMatch(
     Object.keys(JSON.parse(text('package.json')) as object).join(),
     /dependencies|scripts|private/i,
   )
+  for (const platform of ['linux-x64-gnu', 'linux-arm64-gnu', 'darwin-arm64'])
+    assert.ok(files.includes(`package/dist/synod/native/crc32/crc32.${platform}.node`), platform)
   // npm would compile a package that has this file.
   assert.ok(!files.includes('package/binding.gyp'))
   const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as { dependencies: object }

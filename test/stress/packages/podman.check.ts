@@ -3,6 +3,7 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
+import { CHECKSUM_PLATFORMS } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { PRIVATELY } from '../../support/hosts/namespaces.ts'
@@ -20,6 +21,8 @@ async function baseImageFolder(t: TestContext): Promise<string> {
   const script = `cp --parents package.json package-lock.json .npmrc clients/typescript/package.json "$2"
     cd "$2"
     npm ci --ignore-scripts --cache "$1/root/.npm"
+    version=$(node -p 'require("./package.json").optionalDependencies["@node-rs/crc32"]')
+    npm pack --cache "$1/root/.npm" ${CHECKSUM_PLATFORMS.map((each) => `@node-rs/crc32-${each}@$version`).join(' ')}
     npm config set --userconfig "$1/root/.npmrc" offline=true registry="$(npm config get registry)"
     cp --archive "$(dirname "$(realpath "$(command -v npm)")")/.." "$1/usr/local/lib/npm"
     ln -s ../lib/npm/bin/npm-cli.js "$1/usr/local/bin/npm"`

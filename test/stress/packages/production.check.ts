@@ -39,11 +39,7 @@ interface Laptop {
 
 /** Three Debian machines under systemd, and a computer on which the first step of docs/tutorials/production.md is done. */
 async function withMachines(t: TestContext, body: (laptop: Laptop) => Promise<void>): Promise<void> {
-  const containers = await Containers.open(
-    t,
-
-    new Map([...ADDRESSES, LAPTOP].map((host) => [host, []])),
-  )
+  const containers = await Containers.open(t, new Map([...ADDRESSES, LAPTOP].map((host) => [host, []])))
   const [home, tools, out] = [tempDir(t), tempDir(t), tempDir(t)]
   const options = { architecture: THIS_ARCHITECTURE, compression: 'none' } as const
   cpSync(buildDebianPackage(npmTarball(), out, options), join(home, 'synod.deb'))

@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { createSynodClient, type Receipt, type SynodClient, type SynodRecord } from 'synod-client'
@@ -9,8 +6,8 @@ import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { busiestLeader, topicOf } from '../api.ts'
 import { assertConsecutive } from '../assert-stored.ts'
+import { flights as realFlights } from '../browser/support/sample-data.ts'
 
-/** Real input: 20,000 flights as the package `vega-datasets` ships them, one JSON text each. */
 interface Flight {
   readonly origin: string
   readonly json: string
@@ -21,7 +18,7 @@ const PARTITIONS = 6
 const BATCH_RECORDS = 200
 
 test('Keeps 20,000 flights in order for readers on all brokers while the busiest leader is killed and comes back', async (t) => {
-  const flights = readFlights()
+  const flights = realFlights().map((flight) => ({ origin: flight.origin, json: JSON.stringify(flight) }))
   assert.equal(flights.length, 20_000)
   const cluster = await startDev(t)
   const client = clientOf(cluster.brokers().map((broker) => broker.url))
@@ -39,15 +36,6 @@ test('Keeps 20,000 flights in order for readers on all brokers while the busiest
   await within(60_000, () => assertInSync(cluster))
   await assertBytes(cluster, killed, flights, receipts)
 })
-
-function readFlights(): readonly Flight[] {
-  const folder = dirname(createRequire(import.meta.url).resolve('vega-datasets'))
-  const text = readFileSync(join(folder, '../data/flights-20k.json'), 'utf8')
-  return (JSON.parse(text) as { origin: string }[]).map((flight) => ({
-    origin: flight.origin,
-    json: JSON.stringify(flight),
-  }))
-}
 
 function clientOf(urls: readonly string[]): SynodClient {
   return createSynodClient(urls, { WebSocket })

@@ -41,6 +41,13 @@ describe('synod', () => {
     }
   })
 
+  test('names source files and lines in a stack trace', () => {
+    const spy = `--import=data:text/javascript,process.stdout.write = () => console.error(new Error().stack)`
+    const { stderr } = spawnSync(process.execPath, [spy, MAIN, '--version'], { encoding: 'utf8' })
+    const [, file, line] = /\((src\/cli\/commands\/program\.ts):(\d+)\)/.exec(stderr) ?? assert.fail(stderr)
+    assert.match(readFileSync(file!, 'utf8').split('\n')[Number(line) - 1]!, /writeOut/)
+  })
+
   test('has the version of the package', () => {
     const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }
     assert.equal(synod('--version').out.trim(), version)

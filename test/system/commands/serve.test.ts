@@ -49,7 +49,7 @@ const REPORTER = `process.on('SIGUSR2', () => {
   console.log(JSON.stringify({ pid: process.pid, hasProto: '__proto__' in {}, youngMib }))
 })`
 
-test('A broker that is started without options has no __proto__, and since Node 22.15 a small young generation', async (t) => {
+test('A broker that is started without options has no __proto__, and a small young generation', async (t) => {
   const reporter = join(tempDir(t), 'reporter.cjs')
   writeFileSync(reporter, REPORTER)
   const { port, child } = await serve(t, `export SYNOD_MEMORY=128MiB NODE_OPTIONS='--require ${reporter}'`)
@@ -60,7 +60,7 @@ test('A broker that is started without options has no __proto__, and since Node 
   const [line] = await eventually(() => /^\{"pid".*\}$/m.exec(output) ?? assert.fail(output))
   const { youngMib, ...facts } = JSON.parse(line) as { readonly youngMib: number }
   assert.deepEqual(facts, { pid: child.pid, hasProto: false })
-  if ('execve' in process) assert.ok(youngMib <= 4, line)
+  assert.ok(youngMib <= ('execve' in process ? 4 : 8), line)
 })
 
 for (const [source, before] of [

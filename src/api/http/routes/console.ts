@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 
 import { SynodError } from '../../../base/errors.ts'
 import { ALREADY_SENT, endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
-import { builtFile, unzipped } from '../docs/built-files.ts'
+import { builtFiles, unzipped } from '../docs/built-files.ts'
 import type { Provider, Served } from '../docs/served.ts'
 import { clusterName, type Exchange, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
@@ -53,7 +53,7 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
         throw new SynodError('not-found', 'This broker does not serve the console.', {
           hint: 'Start it with --console on.',
         })
-      const gzipped = builtFile(name)
+      const gzipped = builtFiles().get(name)
       if (gzipped !== undefined) return sendBuiltFile(env, name, gzipped)
       throw new SynodError('not-found', `This version of the console has no file '${name.slice(0, 100)}'.`, {
         hint: 'Reload the page.',

@@ -6,7 +6,7 @@ import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { hintUrl } from '../../service/caller.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { builtPage, builtPageNames, builtSearchIndex, hasBuiltPage } from '../docs/built-files.ts'
+import { builtFiles, unzipped } from '../docs/built-files.ts'
 import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import {
@@ -43,7 +43,7 @@ const NOUNS: ReadonlyMap<string, string> = new Map([
 export const PAGE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: pageRoute(SEARCH_FILE),
-    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(builtSearchIndex())),
+    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(builtFiles().get(SEARCH_FILE))),
   }),
   ...['/', '/docs/*', '/problems/*'].map(page),
 ]
@@ -53,7 +53,7 @@ function page(route: string): Endpoint {
     route: { ...pageRoute(route), middleware: etag() },
     handle: (c) => {
       const { path } = c.env
-      if (!hasBuiltPage(pageFile('text/html', path))) throw missingPage(path)
+      if (!builtFiles().has(pageFile('text/html', path))) throw missingPage(path)
       const type = preferredType(c.req.header('accept'), PAGE_TYPES)
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
         return c.redirect(`.${CONSOLE_PATH}`)
@@ -77,7 +77,7 @@ function missingPage(path: string): SynodError {
   const noun = NOUNS.get(parent)
   if (noun === undefined) return new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)
   const prefix = pageFile('text/html', `${parent}/`)
-  const names = builtPageNames()
+  const names = [...builtFiles().keys()]
     .filter((file) => file.startsWith(prefix) && !file.includes('/', prefix.length))
     .map((file) => file.slice(prefix.length))
   const suggestion = suggestName(name.replace(/\.md$/, ''), names)
@@ -89,10 +89,12 @@ function missingPage(path: string): SynodError {
 
 /** The text of a documentation page: the version that suits this cluster's settings, with placeholders such as the broker URL filled in. */
 function textOf(type: PageType, path: string, context: RequestContext): string {
-  const text =
-    (context.principal.isOpen === true ? undefined : builtPage(pageFile(type, path, 'keys'))) ??
-    (context.options.autoCreateTopics ? undefined : builtPage(pageFile(type, path, 'explicit-topics'))) ??
-    required(builtPage(pageFile(type, path)))
+  const files = builtFiles()
+  const gzipped =
+    (context.principal.isOpen === true ? undefined : files.get(pageFile(type, path, 'keys'))) ??
+    (context.options.autoCreateTopics ? undefined : files.get(pageFile(type, path, 'explicit-topics'))) ??
+    required(files.get(pageFile(type, path)))
+  const text = unzipped(gzipped).toString()
   const linked = type === 'text/html' ? withRelativeLinks(text, context.path) : text
   return linked.replaceAll(PLACEHOLDERS, (placeholder) => ESCAPES[type](valueOf(placeholder, context)))
 }

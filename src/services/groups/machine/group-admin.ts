@@ -9,7 +9,7 @@ import type {
   ShardRefusal,
   ResultOf,
 } from './commands.ts'
-import { decodeProgress, restoreProgress } from './copies/progress.ts'
+import { decodeProgress, restoreProgress } from './progress.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 
 export interface Flight {
   readonly date: string
@@ -9,7 +10,8 @@ export interface Flight {
   readonly destination: string
 }
 
-const dataset = (name: string): Buffer => readFileSync(`node_modules/vega-datasets/data/${name}`)
+/** Public data of the US Bureau of Transportation Statistics and the US Geological Survey, as vega-datasets 3.2.1 has it. */
+const dataset = (name: string): Buffer => gunzipSync(readFileSync(`test/support/data/${name}.gz`))
 
 /** 20,000 real flights. */
 export function flights(): Flight[] {
@@ -55,7 +57,11 @@ export async function createSampleData(url: string): Promise<void> {
     records: features.slice(0, 50).map((value) => ({ value, headers: { source: 'usgs' } })),
   })
   await fetch(`${url}/v1/topics/greetings/records`, { method: 'POST', body: 'hello' })
-  const image = { method: 'POST', headers: { 'Content-Type': 'image/png' }, body: dataset('gimp.png') }
+  const image = {
+    method: 'POST',
+    headers: { 'Content-Type': 'image/png' },
+    body: readFileSync('docs/pictures/election.png'),
+  }
   await fetch(`${url}/v1/topics/images/records`, image)
   await ask(url, 'PUT /v1/topics/flights/groups/delays', { mode: 'queue' })
 }

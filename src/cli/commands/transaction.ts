@@ -1,14 +1,14 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { sh } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
-import { durationText } from '../../../base/time/duration.ts'
-import { TRANSACTION_NAME } from '../../../services/log/port/transaction.ts'
-import { allItems, dataOf, given, type ClusterClient } from '../../client/cluster-client.ts'
-import { withHint } from '../../client/errors.ts'
-import { CommandError, EXIT } from '../../process/errors.ts'
-import type { Output } from '../../process/output.ts'
-import { namesText, printable, table } from '../../process/text.ts'
-import { withAdminOptions, type ClientOptions } from '../options.ts'
+import { durationText } from '../../base/time/duration.ts'
+import { TRANSACTION_NAME } from '../../services/log/port/transaction.ts'
+import { allItems, dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
+import { withHint } from '../client/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { namesText, printable, table } from '../process/text.ts'
+import { withAdminOptions, type ClientOptions } from './options.ts'
 
 type Transaction = Schemas['OpenTransaction']
 

@@ -1,12 +1,12 @@
 // Adapts a shard to a recovery or a new term, in which its own log and the consumed logs may each have lost their end.
-import type { GroupPosition } from '../../port/status.ts'
-import type { RecoverCommand } from '../commands.ts'
-import type { KafkaMachine } from '../kafka/kafka-machine.ts'
-import type { OrderedPartitions } from '../ordered-partitions.ts'
-import type { QueueRecords } from '../queue-records.ts'
-import type { ShardState } from '../shard-state.ts'
-import { REQUESTS_REMEMBERED, sortedById, type ConsumerGroup } from '../state.ts'
-import type { Staging } from '../transactions/staging.ts'
+import type { GroupPosition } from '../port/status.ts'
+import type { RecoverCommand } from './commands.ts'
+import type { KafkaMachine } from './kafka/kafka-machine.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import type { QueueRecords } from './queue-records.ts'
+import type { ShardState } from './shard-state.ts'
+import { REQUESTS_REMEMBERED, sortedById, type ConsumerGroup } from './state.ts'
+import type { Staging } from './staging.ts'
 
 /** How far a recovery advances the counter of ids and fencing tokens, to pass those that lost entries issued and clients still know. */
 const SERIALS_SKIPPED = 1_000_000_000

@@ -1,6 +1,6 @@
 // Encodes a group's state beyond its positions for a backup, and restores it.
 import { isUtf8 } from 'node:buffer'
-import { asBuffer, MalformedBytesError } from '../../../../base/codec/bytes.ts'
+import { asBuffer, MalformedBytesError } from '../../../base/codec/bytes.ts'
 import {
   bool,
   checked,
@@ -17,14 +17,14 @@ import {
   u32,
   u64,
   type Layout,
-} from '../../../../base/codec/layout.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../../../base/topic.ts'
-import { KAFKA_GROUP_LIMITS } from '../../port/kafka.ts'
-import { GROUP_LIMITS } from '../../port/settings.ts'
-import type { ShardRefusal } from '../commands.ts'
-import { UNTRIED, type OpenRecord } from '../open-records.ts'
-import type { ShardState } from '../shard-state.ts'
-import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
+} from '../../../base/codec/layout.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
+import { KAFKA_GROUP_LIMITS } from '../port/kafka.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { ShardRefusal } from './commands.ts'
+import { UNTRIED, type OpenRecord } from './open-records.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
 
 /** Limits the size of a backup. Beyond this many failure reasons, records are copied without theirs. */
 const REASONS_MAX = 4_096

@@ -1,10 +1,10 @@
-import { asBuffer } from '../../../../base/codec/bytes.ts'
-import { mapped, remainingBytes } from '../../../../base/codec/layout.ts'
-import type { StoredState } from '../../../../replication/replica/row-machine.ts'
-import { Participation, participationError } from '../../../log/port/participation.ts'
-import type { TransactionRef } from '../../../log/port/transaction.ts'
-import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../../port/kafka.ts'
-import type { RecordId } from '../../port/status.ts'
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { mapped, remainingBytes } from '../../../base/codec/layout.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
+import { Participation, participationError } from '../../log/port/participation.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
+import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../port/kafka.ts'
+import type { RecordId } from '../port/status.ts'
 import type {
   MarkerCommand,
   RecordRun,
@@ -12,15 +12,15 @@ import type {
   SettleCommand,
   ShardRefusal,
   StageCommand,
-} from '../commands.ts'
-import type { StoreCommand } from '../kafka/commands.ts'
-import type { KafkaOffsets } from '../kafka/offsets.ts'
-import type { OrderedDeliveries } from '../ordered-deliveries.ts'
-import type { OrderedPartitions } from '../ordered-partitions.ts'
-import type { QueueRecords } from '../queue-records.ts'
-import { isInRuns, recordsInRuns, toRuns, verdictsOf } from '../runs.ts'
-import type { ShardState } from '../shard-state.ts'
-import type { ConsumerGroup, Delivery, GroupPartition } from '../state.ts'
+} from './commands.ts'
+import type { StoreCommand } from './kafka/commands.ts'
+import type { KafkaOffsets } from './kafka/offsets.ts'
+import type { OrderedDeliveries } from './ordered-deliveries.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import type { QueueRecords } from './queue-records.ts'
+import { isInRuns, recordsInRuns, toRuns, verdictsOf } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { ConsumerGroup, Delivery, GroupPartition } from './state.ts'
 
 /** The key prefixes of the rows for open and ended transactions. They cannot collide with those of ../rows.ts, which are letters. */
 const TAGS = { open: 1, ended: 2 }

@@ -1,13 +1,13 @@
 import { text as readText } from 'node:stream/consumers'
 import type { Command } from 'commander'
-import { sh } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
-import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
-import { scheduleFilterText } from '../../../base/display/schedule-filter.ts'
-import { plural } from '../../../base/display/words.ts'
-import { checkedSegment } from '../../client/calls.ts'
-import { dataOf, given } from '../../client/cluster-client.ts'
-import { withHint } from '../../client/errors.ts'
+import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
+import { scheduleFilterText } from '../../base/display/schedule-filter.ts'
+import { plural } from '../../base/display/words.ts'
+import { checkedSegment } from '../client/calls.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
+import { withHint } from '../client/errors.ts'
 import {
   distanceText,
   dueText,
@@ -15,13 +15,13 @@ import {
   storeSchedule,
   wholeSeconds,
   type DueOptions,
-} from '../../client/schedules.ts'
-import { parseWhole, retryForOption } from '../../process/arguments.ts'
-import { CommandError, EXIT } from '../../process/errors.ts'
-import type { Output } from '../../process/output.ts'
-import { printable, table } from '../../process/text.ts'
-import { withClientOptions, type ClientOptions } from '../options.ts'
-import { inputRecordJson, withDueOptions, type ProduceOptions } from '../records/produce.ts'
+} from '../client/schedules.ts'
+import { parseWhole, retryForOption } from '../process/arguments.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { printable, table } from '../process/text.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
+import { inputRecordJson, withDueOptions, type ProduceOptions } from './records/produce.ts'
 
 const PATH = '/v1/topics/{topic}/schedules/{schedule}'
 const CELL_LENGTH = 40
