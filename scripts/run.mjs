@@ -30,6 +30,10 @@ const PROGRAMS = {
       'test/stress/linearizable/main',
       'checks reads and conditional writes with Porcupine (needs Go)',
     ],
+    planted: [
+      'test/stress/planted/main',
+      'plants one-line bugs in a copy of the source, which the quick tests must catch',
+    ],
     outside: [
       'test/stress/outside/main',
       'runs Schemathesis, Autobahn, Chromium, Prometheus, four proxies and Kafka programs against brokers',

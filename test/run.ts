@@ -5,11 +5,16 @@ import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { mapConcurrently } from '../src/base/collections.ts'
+import { GUARDS, missedGuards } from './support/runner/guards.ts'
 import { Report } from './support/runner/report.ts'
 import { watchTests } from './support/runner/watchdog.ts'
 
-/** Tests that need processes of their own belong to the long tier, except for the smoke tests. */
-const LONG_FILES = /^system\/(?!smoke\/)|\.solo\./
+/** These belong to the long tier unless they are guards. Either they need processes, or their faults lose no record and admit no stranger. */
+const LONG_FILES = [
+  /^system\/|\.solo\./,
+  /^(?:bench|cli|clients|console|docs|spec|tidy)\b/,
+  /^(?:api\/conformance|api\/http\/docs|consensus\/trace|services\/insight|support\/history)\//,
+]
 /** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */
 const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
 /**
@@ -18,6 +23,8 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
  */
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['system/browser', /^system\/browser\//],
+  ['system/access', /^system\/access\/(?:browsers|connections|issuers|key|open)/],
+  ['system/access/matrix', /^system\/access\/matrix/],
   ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
   ['api/http', /^api\/http\/(?!ws\/)/],
   ['services', /^services\//],
@@ -25,7 +32,7 @@ const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['api/http/ws, the rest of api', /^api\//],
   ['broker, cli', /^(?:broker|cli)\//],
   ['sim', /^sim\/(?!workload\/)/],
-  ['console, clients, documents', /^(?!sim\/|system\/)/],
+  ['the rest', /^(?!sim\/|system\/)/],
 ]
 /** The files with a process of their own start in this order, for the same reason. */
 const START_ORDER = [
@@ -40,7 +47,9 @@ const START_ORDER = [
 ]
 
 function exitWithUsage(problem: string): never {
-  console.error(`${problem}\nUsage: npm test -- [--long | PATH_PREFIX ...] [--concurrency N] [--no-timeout]`)
+  console.error(
+    `${problem}\nUsage: npm test -- [--quick | --long] [PATH_PREFIX ...] [--concurrency N] [--no-timeout]`,
+  )
   process.exit(2)
 }
 
@@ -48,6 +57,7 @@ function readArguments() {
   try {
     return parseArgs({
       options: {
+        quick: { type: 'boolean' },
         long: { type: 'boolean' },
         concurrency: { type: 'string' },
         'no-timeout': { type: 'boolean' },
@@ -61,19 +71,21 @@ function readArguments() {
 
 const { values: options, positionals } = readArguments()
 const prefixes = positionals.map((path) => path.replace(process.cwd(), '.').replace(/^(?:\.\/)?test\//, ''))
-const tier = prefixes.length > 0 ? undefined : options.long === true ? 'long' : 'quick'
+const tier = options.long ? 'long' : options.quick || prefixes.length === 0 ? 'quick' : undefined
 process.env['TEST_TIER'] = tier ?? ''
 // Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
 delete process.env['NODE_EXTRA_CA_CERTS']
 
 function isSelected(name: string): boolean {
-  if (tier === undefined) return prefixes.some((prefix) => name.startsWith(prefix))
-  if (tier === 'quick') return !LONG_FILES.test(name) && !PLANTED_BUGS.test(name)
+  if (prefixes.length > 0 && !prefixes.some((prefix) => name.startsWith(prefix))) return false
+  if (tier === undefined) return true
+  const isLong = LONG_FILES.some((files) => files.test(name)) && !GUARDS.some(({ file }) => file === name)
+  if (tier === 'quick') return !isLong && !PLANTED_BUGS.test(name)
   if (name.startsWith('sim/')) return false
   const hasTags = readFileSync(`test/${name}`, 'utf8').includes("/tiers.ts'")
-  if (hasTags && LONG_FILES.test(name))
+  if (hasTags && isLong)
     throw new Error(`No tier would run the untagged tests of ${name}. Import test from node:test there.`)
-  return hasTags || LONG_FILES.test(name)
+  return hasTags || isLong
 }
 
 const rank = (name: string): number => START_ORDER.findIndex((prefix) => name.startsWith(prefix))
@@ -103,7 +115,7 @@ function entryOf(name: string, files: readonly string[]): string {
     "import { test } from 'node:test'",
     `import { pauseAsyncHooks } from ${JSON.stringify(url('support/runner/async-hooks.ts'))}`,
     `const loading = (async () => { for (const url of ${JSON.stringify(files.map(url))}) await import(url) })()`,
-    `test('all files load', () => loading.then(${name.startsWith('system/') ? '' : 'pauseAsyncHooks'}))`,
+    `test('all files load', () => loading.then(${name === 'system/browser' ? '' : 'pauseAsyncHooks'}))`,
   ]
   const lines = [load('support/runner/running-test.ts'), ...(files.length === 1 ? files.map(load) : shared)]
   const entry = compiled(`${name.replaceAll(/\W+/g, '-')}.${tier ?? 'named'}.ts`)
@@ -122,10 +134,10 @@ async function runProcess(name: string, files: readonly string[]): Promise<void>
   const endWatch = watchTests(entry, msOf(limits.cpuMinutes))
   const startMs = performance.now()
   await report.follow(name, run({ files: [entry], timeout: msOf(limits.minutes) }), () => {
-    const { test, isKilled } = endWatch()
-    if (isKilled) return { test, why: `it had used ${limits.cpuMinutes} minutes of CPU time` }
+    const { isKilled, ...ending } = endWatch()
+    if (isKilled) return { ...ending, why: `it had used ${limits.cpuMinutes} minutes of CPU time` }
     const isLate = performance.now() - startMs >= msOf(limits.minutes)
-    return isLate ? { test, why: `the process had run for ${limits.minutes} minutes` } : undefined
+    return { ...ending, why: isLate ? `the process had run for ${limits.minutes} minutes` : undefined }
   })
 }
 
@@ -141,4 +153,7 @@ process.setMaxListeners(0)
 const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 4 : 3))
 // One `run` for all processes would hold back the events of each until the earlier ones have ended.
 await mapConcurrently(processes, concurrency, ([name, files]) => runProcess(name, files))
+if (tier === 'quick' && prefixes.length === 0)
+  for (const { file, name = file } of missedGuards(names, report.ranNames))
+    report.fail(name, 'test/guards.txt lists this test, but the quick tier has not run it.', file)
 process.exitCode = report.end() ? 0 : 1

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { MODELS } from '../spec/models.ts'
 import { SWITCHES } from '../spec/mutants.ts'
 import { readRun } from '../spec/traces.ts'
@@ -9,7 +10,6 @@ import { Rules } from '../src/consensus/paxos/rules.ts'
 import { MUTANTS } from './sim/core/mutants/mutants.ts'
 import { runSeed } from './sim/core/world.ts'
 import { tempDir } from './support/temp-dir.ts'
-import { test } from './support/runner/tiers.ts'
 
 // These tests need no TLC. They keep spec/ in step with the code; `npm run spec` checks the specification itself.
 
@@ -70,7 +70,7 @@ test('its README describes each model and mutant', () => {
   )
 })
 
-test('a recorded run is the same run, and its file has only steps that Trace.tla knows @long', async (t) => {
+test('a recorded run is the same run, and its file has only steps that Trace.tla knows', async (t) => {
   const path = join(tempDir(t), 'run.ndjson')
   const known = named(/"(\w+)"/g)
   for (const seed of [4, 7]) {
@@ -86,7 +86,7 @@ test('a recorded run is the same run, and its file has only steps that Trace.tla
   }
 })
 
-test('without the TLA+ tools, the checker fails and says how to get them @long', () => {
+test('without the TLA+ tools, the checker fails and says how to get them', () => {
   const env = { PATH: '' }
   const { status, stderr } = spawnSync(process.execPath, ['dist/spec/main.js'], { env, encoding: 'utf8' })
   assert.equal(status, 2)

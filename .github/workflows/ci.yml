@@ -22,37 +22,40 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The oldest and the newest supported version.
-        node: ['20.19', '26']
-        sections: [test work, long, clients, s3 packages]
-        # These sections do not depend on the version.
+        # The slow sections switch to the newest Node by themselves.
+        node: ['20.19']
+        sections: [test work listeners, checks api spec, long, clients, power-cut s3 packages, simulators]
         include:
-          - { node: '26', sections: checks api }
-          - { node: '26', sections: simulators }
+          - { node: '26', sections: test work }
     # This image has Chrome, Python, Go, Java and Maven.
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
-        with:
-          # The script looks at the history to see what has changed.
-          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: bash .ci/run ${{ matrix.sections }}
+      - if: contains(matrix.sections, 'spec')
+        run: curl -fsSLO --output-dir "$RUNNER_TEMP" https://github.com/tlaplus/tlaplus/releases/download/v1.7.4/tla2tools.jar
+      # Namespaces and loop devices need root.
+      - run: sudo env "PATH=$PATH" "TLA2TOOLS_JAR=$RUNNER_TEMP/tla2tools.jar" bash .ci/run ${{ matrix.sections }}
 
   release-checks:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:
-        sections: [simulators, slow-path fuzz, flips linearizable, outside]
-        include:
-          # Namespaces and loop devices need root.
-          - sections: chaos sweeps
-            as: sudo env "PATH=$PATH"
+        sections:
+          [
+            simulators,
+            slow-path fuzz,
+            flips linearizable planted,
+            outside,
+            chaos sweeps,
+            other-node,
+            packages,
+          ]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -61,4 +64,4 @@ jobs:
         with:
           node-version: '20.19'
           cache: npm
-      - run: ${{ matrix.as }} bash .ci/run --all ${{ matrix.sections }}
+      - run: sudo env "PATH=$PATH" bash .ci/run --all ${{ matrix.sections }}

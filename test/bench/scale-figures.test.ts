@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { departureFigures, takeoverFigures } from '../../bench/topics/scale-failures.ts'
 import { heartbeatFigures, placementFigures } from '../../bench/topics/scale-figures.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const document = readFileSync('bench/scale.md', 'utf8')
 
@@ -14,7 +14,7 @@ test('the document has the heartbeat figures that the codec gives', () => {
   }
 })
 
-test('the document has the figures of small placements @long', () => {
+test('the document has the figures of small placements', () => {
   for (const [brokers, partitions] of [
     [3, 200],
     [30, 2_000],
@@ -35,7 +35,7 @@ test('the document has what the consensus core exchanges when a leader dies', ()
   }
 })
 
-test('the document has what becomes of the replicas of a broker that leaves @long', () => {
+test('the document has what becomes of the replicas of a broker that leaves', () => {
   const { moveCount, takerCount, takenMax, replicasMin, replicasMax, commandCount } = departureFigures(
     30,
     30,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { createSynodClient, type SynodRecord } from 'synod-client'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const valuesOf = (records: Iterable<SynodRecord>) => Array.from(records, ({ value }) => value)
 const isChanged = { code: 'key-changed' }
@@ -16,7 +16,7 @@ async function take<Item>(items: AsyncIterable<Item>, count = Infinity): Promise
   return taken
 }
 
-test('the TypeScript client and keys @long', async (t) => {
+test('the TypeScript client and keys', async (t) => {
   const { url, ports } = await openGateway(t)
   const client = createSynodClient(url, { WebSocket, onWarning: () => {} })
   const indexed = { partitions: 1, config: { keyIndex: true } }

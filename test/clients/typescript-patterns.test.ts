@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { createSynodClient, subscribe, type RecordBatch, type SynodClient } from 'synod-client'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'
-import { test } from '../support/runner/tiers.ts'
 
 async function put(client: SynodClient, topic: string, text: string): Promise<void> {
   await client.createTopic(topic, { partitions: 1 })
@@ -29,7 +28,7 @@ async function follow(t: TestContext, client: SynodClient, pattern: string, from
   return { sees: (...wanted: string[]) => until(() => assert.deepEqual(seen.toSorted(), wanted.toSorted())) }
 }
 
-test('a pattern follows topics as they come and go, and loses nothing when its broker stops @long', async (t) => {
+test('a pattern follows topics as they come and go, and loses nothing when its broker stops', async (t) => {
   const first = await openGateway(t)
   const second = await openGateway(t, {}, first.ports)
   const writer = createSynodClient(second.url)
@@ -49,7 +48,7 @@ test('a pattern follows topics as they come and go, and loses nothing when its b
   await sees('orders-eu a', 'orders-us b', 'orders-eu c', 'orders-asia d', 'orders-us again')
 })
 
-test('the cursor of a pattern resumes every topic, also more than a session holds @long', async (t) => {
+test('the cursor of a pattern resumes every topic, also more than a session holds', async (t) => {
   const { url, ports } = await openGateway(t)
   let socketCount = 0
   class CountedSocket extends WebSocket {
@@ -70,7 +69,7 @@ test('the cursor of a pattern resumes every topic, also more than a session hold
   assert.deepEqual(seen.sort(), ['t-1 next', 't-65 next', 't-new next'])
 })
 
-test('a pattern follows the grants of its caller, and must be valid @long', async (t) => {
+test('a pattern follows the grants of its caller, and must be valid', async (t) => {
   const { url, ports } = await openGateway(t)
   const { access } = ports
   const createApiKey = (grants: string[]) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { trace } from '@opentelemetry/api'
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node'
 import {
@@ -13,7 +13,6 @@ import {
 import { SynodError } from '../../src/base/errors.ts'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { upTo } from '../support/lists.ts'
-import { test } from '../support/runner/tiers.ts'
 
 /** A client of a real broker with the topic 't'. `network` counts the client's requests, and can lose their responses. */
 async function openClient(t: TestContext) {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { createSynodClient, InvalidValue } from 'synod-client'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
 import { eventually } from '../support/eventually.ts'
 import { pluck } from '../support/lists.ts'
 import { startLocalBroker } from '../support/local-broker.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const schema = z.object({ total: z.number().transform(String) })
 
@@ -17,7 +17,7 @@ async function first<Item>(items: AsyncIterable<Item>, count = 1): Promise<Item[
   return taken
 }
 
-test('typed values in the TypeScript client @long', async (t) => {
+test('typed values in the TypeScript client', async (t) => {
   const { publicUrl: url } = await startLocalBroker(t)
   const client = createSynodClient(url, { WebSocket, onWarning: () => {} })
   await client.createTopic('mixed')
@@ -118,7 +118,7 @@ test('typed values in the TypeScript client @long', async (t) => {
   })
 })
 
-test('the examples of the README, of the docstrings and of the page on schemas compile with `strict` @long', (t) => {
+test('the examples of the README, of the docstrings and of the page on schemas compile with `strict`', (t) => {
   // Imports resolve only inside the repository.
   const folder = `dist/examples-${process.pid}`
   mkdirSync(folder)

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import type { DiagramEvent } from '../../console/diagram/events.ts'
 import { overlaps } from '../../console/diagram/labels.ts'
 import { layoutOf } from '../../console/diagram/layout.ts'
@@ -8,7 +9,6 @@ import { run, sceneOfRun } from '../../console/learn/lab/run.ts'
 import { runLesson } from '../../console/learn/lesson.ts'
 import { LESSONS } from '../../console/learn/lessons.ts'
 import { randomSituation } from './random-situation.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const span = (fromMs: number, toMs: number) => ({ fromMs, toMs })
 const arrowsOf = ({ items }: Scene) => items.filter((item) => item.kind === 'arrow')
@@ -48,7 +48,7 @@ test('a short phase gets room for its title, and a crowded scale grows', () => {
   assert.equal(Math.round(timeScale({ spans, minimums: [], length: 500, busyLengthMin: 900 }).length), 900)
 })
 
-test('labels never overlap or leave the picture, with 1 to 7 brokers, wide and on a phone @long', () => {
+test('labels never overlap or leave the picture, with 1 to 7 brokers, wide and on a phone', () => {
   const scenes = [
     sceneOf([1], []),
     ...LESSONS.flatMap((lesson) =>
@@ -78,7 +78,7 @@ test('labels never overlap or leave the picture, with 1 to 7 brokers, wide and o
   }
 })
 
-test('each lesson names all its phases, marks and kinds of messages @long', () => {
+test('each lesson names all its phases, marks and kinds of messages', () => {
   for (const lesson of LESSONS) {
     const scene = sceneOfRun(runLesson(lesson, ''))
     for (const width of [348, 874]) {

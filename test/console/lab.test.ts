@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import {
   ACTIONS_MAX,
   formatSituation,
@@ -12,7 +13,6 @@ import { run, snapshotAt, type Run } from '../../console/learn/lab/run.ts'
 import { chosenIn, holdersOf } from '../../console/learn/lab/snapshot.ts'
 import { Random } from '../support/random.ts'
 import { randomSituation } from './random-situation.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const USUAL: Situation = { size: 3, quorum: 'majority', actions: parseActions('propose:a@100', 3) }
 const parse = (fragment: string): Situation => parseSituation(fragment, USUAL, ['size', 'quorum'])
@@ -25,7 +25,7 @@ function disagrees({ history }: Run): boolean {
   )
 }
 
-test('random actions never break agreement, and the repaired cluster has every stored record @long', () => {
+test('random actions never break agreement, and the repaired cluster has every stored record', () => {
   const answers = new Set<string>()
   for (let seed = 1; seed <= 84; seed++) {
     const situation = randomSituation(seed, 1 + (seed % 7))
@@ -52,7 +52,7 @@ test('the same random actions break agreement if half is a quorum', () => {
   assert.ok(seeds.some((seed) => disagrees(run(randomSituation(seed, 2, 'half')))))
 })
 
-test('a link reproduces its run exactly @long', () => {
+test('a link reproduces its run exactly', () => {
   for (let size = 1; size <= 7; size++) {
     const situation = randomSituation(size, size, size === 4 ? 'half' : 'majority')
     assert.deepEqual(run(parse(formatSituation(situation, USUAL))), run(situation))
@@ -75,7 +75,7 @@ test('a kill loses the write that is not durable yet', () => {
   assert.deepEqual(holders('brokers:1,propose:a@100,kill1@106,start1@200'), [1])
 })
 
-test('a hostile link gives a bounded situation that runs @long', () => {
+test('a hostile link gives a bounded situation that runs', () => {
   const ignored =
     'kill4@1,kill0@1,kill@1,kill12@1,cut1@1,cut1-9@1,propose@1,propose:<b>@1,kill1@-5,kill1@1e3,kill1@99999,%,__proto__@1,brokers:99'
   assert.deepEqual(parse(ignored), USUAL)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { stepsOf } from '../../console/diagram/scene.ts'
 import { sceneOfRun, snapshotAt } from '../../console/learn/lab/run.ts'
 import { conflictIn, leadersIn, type Snapshot } from '../../console/learn/lab/snapshot.ts'
 import { feedbackOf, runLesson } from '../../console/learn/lesson.ts'
 import { LESSONS } from '../../console/learn/lessons.ts'
-import { test } from '../support/runner/tiers.ts'
 
 /** Each broker's role, promise and log. Chosen records are in capitals. */
 function cardsOf({ brokers }: Snapshot): string[] {
@@ -42,7 +42,7 @@ function open(number: number, fragment = '') {
 
 const solved = (number: number) => open(number, LESSONS[number - 1]!.question.solution)
 
-test('no question is answered before the reader has tried, and each solution answers it @long', () => {
+test('no question is answered before the reader has tried, and each solution answers it', () => {
   assert.equal(LESSONS.length, 9)
   for (let number = 1; number <= 9; number++) {
     assert.equal(open(number).feedback, undefined, `lesson ${number}`)
@@ -149,7 +149,7 @@ test('lesson 8: with half as a quorum, slot 2 gets two records; with a majority 
   assert.deepEqual(solved(8).answers, ['a stored', 'b waiting', 'c refused'])
 })
 
-test('lesson 9: a cluster of any size stores records until it loses its majority @long', () => {
+test('lesson 9: a cluster of any size stores records until it loses its majority', () => {
   for (const [index, bearable] of [0, 0, 1, 1, 2, 2, 3].entries()) {
     const size = index + 1
     const after = (kills: number) => {

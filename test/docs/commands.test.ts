@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import type { Command } from 'commander'
 import { buildProgram } from '../../src/cli/commands/program.ts'
 import { collectOutput } from '../cli/run-command.ts'
-import { test } from '../support/runner/tiers.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const FOLDERS = ['src', 'console', 'docs', 'packaging']
@@ -44,7 +44,7 @@ function unknownWord(program: Command, text: string): string | undefined {
     .find((flag) => flag !== undefined && !known.has(flag))
 }
 
-test('the check finds an unknown command, subcommand and option @long', async () => {
+test('the check finds an unknown command, subcommand and option', async () => {
   const program = await wholeProgram()
   const texts = [
     'status shows',

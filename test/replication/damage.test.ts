@@ -27,7 +27,7 @@ async function withDamage(t: TestContext, which: 'leader' | 'follower' = 'follow
   return { ...scene, group, id, replica }
 }
 
-test('an unreadable page is served by another broker, and the damage is repaired @long', async (t) => {
+test('an unreadable page is served by another broker, and the damage is repaired', async (t) => {
   const { cluster, topic, id, replica } = await withDamage(t)
   await cluster.allReady()
   assert.equal(replica().paxos.damagedCount, 0, 'The entry has not been read yet.')

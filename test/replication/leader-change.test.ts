@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { brokerId } from '../../src/base/ids.ts'
 import { readAll } from '../support/cluster.ts'
 import { key } from './entries.ts'
 import { highWatermark, isLeader, leadersAmong, slotCount, withTopic } from './with-topic.ts'
-import { test } from '../support/runner/tiers.ts'
 
-test('an append that finds the leader dead waits for the next one @long', async (t) => {
+test('an append that finds the leader dead waits for the next one', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.kill(leader)
   const receipt = await cluster.finish(cluster.append(follower, topic, 'after'))
@@ -13,7 +13,7 @@ test('an append that finds the leader dead waits for the next one @long', async 
   assert.notEqual(receipt.leader, leader)
 })
 
-test('a leader that restarts at once and then hangs in its startup is replaced @long', async (t) => {
+test('a leader that restarts at once and then hangs in its startup is replaced', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.kill(leader)
   cluster.disk(leader).journal.pause()
@@ -23,7 +23,7 @@ test('a leader that restarts at once and then hangs in its startup is replaced @
   assert.notEqual(receipt.leader, leader)
 })
 
-test('a leader that accepts connections but cannot open any is replaced @long', async (t) => {
+test('a leader that accepts connections but cannot open any is replaced', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   for (const id of followers) cluster.network.cut(brokerId(leader), brokerId(id), { oneWay: true })
   await cluster.until(() => assert.equal(leadersAmong(cluster, topic, followers), 1))
@@ -43,13 +43,13 @@ test('without a majority an append is refused as such after a while, and what wa
   assert.deepEqual(await cluster.finish(cluster.read(stays, topic)), ['before'])
 })
 
-test('a leader that is partitioned after an append reports an unknown outcome @long', async (t) => {
+test('a leader that is partitioned after an append reports an unknown outcome', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   cluster.isolate(leader)
   await cluster.refused(cluster.append(leader, topic, 'lost or not'), 'outcome-unknown')
 })
 
-test('records that lost their slot to another value are appended again @long', async (t) => {
+test('records that lost their slot to another value are appended again', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   cluster.isolate(leader)
   const append = cluster.append(leader, topic, 'displaced')
@@ -62,7 +62,7 @@ test('records that lost their slot to another value are appended again @long', a
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['other', 'displaced'])
 })
 
-test('records whose slot was given to others before anything was decided there are answered at once @long', async (t) => {
+test('records whose slot was given to others before anything was decided there are answered at once', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const { group } = topic.partitions[0]!
   cluster.isolate(leader)
@@ -117,7 +117,7 @@ test('a retry that finds no leader does not claim that nothing was stored', asyn
   await cluster.refused(append, 'outcome-unknown')
 })
 
-test('a leader that has been cut off does not say that an offset is out of range @long', async (t) => {
+test('a leader that has been cut off does not say that an offset is out of range', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   cluster.isolate(leader)
   const read = cluster.read(leader, topic, { fromOffset: 1 })
@@ -126,7 +126,7 @@ test('a leader that has been cut off does not say that an offset is out of range
   await cluster.refused(read, 'no-quorum')
 })
 
-test('the times of records never fall, though the next leader has a clock that is under a minute behind @long', async (t) => {
+test('the times of records never fall, though the next leader has a clock that is under a minute behind', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   for (const id of followers) cluster.wallOffsetMs.set(id, -50_000)
   void cluster.append(leader, topic, 'a').catch(() => undefined)

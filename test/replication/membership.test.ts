@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { brokerId, storeId, type ReplicaId } from '../../src/base/ids.ts'
 import type { PartitionPlacement, Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
-import { test } from '../support/runner/tiers.ts'
 
 /** Delivers a placement to every running broker, as the control plane would. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {
@@ -39,7 +39,7 @@ async function change(cluster: TestCluster, topic: Topic, voters: readonly numbe
   return record(cluster, learning, { replicas: voters.map(brokerId), configuration: number, learners: [] })
 }
 
-test('a partition moves from broker to broker, leader included, and no request fails meanwhile @long', async (t) => {
+test('a partition moves from broker to broker, leader included, and no request fails meanwhile', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   let topic = await cluster.topic('orders')
   const { group } = topic.partitions[0]!
@@ -73,7 +73,7 @@ test('a partition moves from broker to broker, leader included, and no request f
   }
 })
 
-test('a replica that votes by its log stays while the metadata that reaches its broker is older @long', async (t) => {
+test('a replica that votes by its log stays while the metadata that reaches its broker is older', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const added = cluster.ids.find((id) => !replicas.includes(brokerId(id)))!

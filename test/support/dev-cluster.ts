@@ -19,12 +19,15 @@ export interface DevBroker {
   readonly pid: number
 }
 
-/** A `synod dev` cluster, with one process per broker and real disks and sockets. */
-export interface DevCluster {
+export interface ClusterAddresses<Broker = Omit<DevBroker, 'pid'>> {
   readonly folder: string
-  /** Sorted by id. A broker's pid changes when it restarts. */
-  brokers(): readonly DevBroker[]
-  broker(id: string): DevBroker
+  /** Sorted by id. */
+  brokers(): readonly Broker[]
+  broker(id: string): Broker
+}
+
+/** A `synod dev` cluster, with one process per broker. A broker's pid changes when it restarts. */
+export interface DevCluster extends ClusterAddresses<DevBroker> {
   readonly lines: readonly string[]
   /** Kills a broker without a graceful shutdown. */
   kill(id: string): void

@@ -1,5 +1,6 @@
 // Checks docs/reference/conventions.md against the API's document, the commands and the settings.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import type { Command } from 'commander'
 
 import { openapiDocument } from '../../../src/api/http/docs/document.ts'
@@ -9,7 +10,6 @@ import { parsePastTime } from '../../../src/base/time/timestamp.ts'
 import { configFields, valueOfText } from '../../../src/broker/config/schema.ts'
 import { buildProgram } from '../../../src/cli/commands/program.ts'
 import { setting } from '../../../src/cli/process/arguments.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { wholeDocument } from '../http/support/document-check.ts'
 
 const OPERATIONS_MAX = 90
@@ -49,7 +49,7 @@ async function allCommands(): Promise<Command[]> {
   return commandsIn(await buildProgram(['completion'], silence))
 }
 
-test('the name of a field or parameter says its unit @long', () => {
+test('the name of a field or parameter says its unit', () => {
   const fields = [...fieldsIn(wholeDocument())]
   assert.ok(fields.length > 1_000)
   for (const [name, { type, format, pattern, enum: words }] of fields) {
@@ -61,13 +61,13 @@ test('the name of a field or parameter says its unit @long', () => {
   }
 })
 
-test('the document for users is small, and has nothing that only tools need @long', () => {
+test('the document for users is small, and has nothing that only tools need', () => {
   const { paths } = openapiDocument(ENDPOINTS) as { paths: Record<string, object> }
   assert.ok(Object.values(paths).flatMap(Object.keys).length <= OPERATIONS_MAX)
   for (const path of Object.keys(paths)) assert.doesNotMatch(path, /\/(?:keys|copy|paxos|kill)\b/)
 })
 
-test('each operation has one shape of success, and takes JSON or bytes @long', () => {
+test('each operation has one shape of success, and takes JSON or bytes', () => {
   const { paths } = openapiDocument(ENDPOINTS) as { paths: Record<string, Record<string, Operation>> }
   for (const { operationId, requestBody, responses } of Object.values(paths).flatMap((methods) =>
     Object.values(methods),
@@ -82,7 +82,7 @@ test('each operation has one shape of success, and takes JSON or bytes @long', (
   }
 })
 
-test('commands use the same verbs, and their options the same units @long', async () => {
+test('commands use the same verbs, and their options the same units', async () => {
   for (const command of await allCommands()) {
     assert.doesNotMatch(command.name(), /^(?:alter|put|update|edit|key)$/)
     for (const option of command.options) {
@@ -106,7 +106,7 @@ test('operations use the same verbs, and call a credential an API key', () => {
   }
 })
 
-test('a resource has its partitions and members as lists @long', () => {
+test('a resource has its partitions and members as lists', () => {
   const { components } = openapiDocument(ENDPOINTS) as { components: { schemas: Record<string, object> } }
   for (const [schema, body] of Object.entries(components.schemas))
     for (const [name, { type }] of fieldsIn(body))
@@ -114,7 +114,7 @@ test('a resource has its partitions and members as lists @long', () => {
         assert.match(schema, /(?:Spec|Change|Limits|Remaining|Totals)$/, name)
 })
 
-test('commands have the same safeguards, and call a credential an API key @long', async () => {
+test('commands have the same safeguards, and call a credential an API key', async () => {
   for (const command of await allCommands()) {
     const name = `${command.parent!.name()} ${command.name()}`
     const flags = command.options.map(({ long }) => long)

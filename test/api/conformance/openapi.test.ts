@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 
 import { TOOL_TAGS } from '../../../src/api/http/api/endpoint.ts'
 import { ERROR_CODES } from '../../../src/base/error-codes.ts'
@@ -13,7 +14,6 @@ import {
 } from '../../../src/api/http/ws/session/session-frames.ts'
 import { wholeDocument } from '../http/support/document-check.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 interface Operation {
   readonly operationId: string
@@ -38,7 +38,7 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
 )
 
-test('the checked-in OpenAPI documents are up to date @long', () => {
+test('the checked-in OpenAPI documents are up to date', () => {
   assert.equal(
     checkedIn + readFileSync('openapi/tools.yaml', 'utf8'),
     toYaml(openapiDocument(ENDPOINTS)) + toYaml(openapiDocument(ENDPOINTS, TOOL_TAGS)),
@@ -77,7 +77,7 @@ test('the document and the server have the same operations', () => {
   assert.deepEqual(operations.map(({ method, path }) => `${method} ${path}`).sort(), [...declared].sort())
 })
 
-test('the server accepts exactly the documented methods @long', async (t) => {
+test('the server accepts exactly the documented methods', async (t) => {
   const { url, ports } = await openGateway(t)
   await ports.log.put(await ports.topics.add('orders'), 0, [{ value: 'x' }])
   const fill = (path: string) =>

@@ -1,10 +1,10 @@
 // Checks the meaning of PUT in docs/reference/conventions.md, for every resource that has one.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import { openapiDocument } from '../../../src/api/http/docs/document.ts'
 import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { checkedApi, fields, problem } from '../http/support/open-gateway.ts'
 
 const TOPIC = '/v1/topics/{topic}'
@@ -25,7 +25,7 @@ const RESOURCES: Readonly<Record<string, readonly [object, object, string]>> = {
   '/v1/issuers/{issuer}': [issuer('observe'), issuer('operate'), 'rules'],
 }
 
-test('PUT has one meaning @long', async (t) => {
+test('PUT has one meaning', async (t) => {
   const { publicUrl } = await startLocalBroker(t)
   const api = checkedApi(publicUrl)
   const keyWith = async (...grants: string[]) =>

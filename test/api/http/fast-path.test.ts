@@ -65,7 +65,7 @@ test('with the fast path off, Node’s server gets every request', async (t) => 
   assert.deepEqual(parsedByNode, ['POST'])
 })
 
-test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocation @long', async (t) => {
+test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocation', async (t) => {
   const { certFile, keyFile, ca } = await TestCertificates.create(tempDir(t))
   const certificates = loadCertificates('public', { certFile, keyFile, clientCaFile: undefined })
   const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake() {} }

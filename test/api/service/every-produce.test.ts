@@ -156,7 +156,7 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
 }
 
 for (const [wayName, way] of Object.entries(PRODUCE_WAYS))
-  test(`produce by ${wayName} @long`, async (t) => {
+  test(`produce by ${wayName}${['batch', 'session (JSON)'].includes(wayName) ? '' : ' @long'}`, async (t) => {
     // The service waits one second longer than this, and an ingest does not retry.
     const impatient = { produceTimeoutMs: -900 }
     const newScene = await openScenes(t)

@@ -325,7 +325,7 @@ const CASES: Readonly<Record<string, Case>> = {
 }
 
 for (const [wayName, way] of Object.entries(READ_WAYS))
-  test(`read by ${wayName} @long`, async (t) => {
+  test(`read by ${wayName}${['topic page', 'session (JSON)'].includes(wayName) ? '' : ' @long'}`, async (t) => {
     const newScene = await openScenes(t)
     for (const [name, each] of Object.entries(CASES))
       if (each.except?.includes(wayName as keyof typeof READ_WAYS) !== true)

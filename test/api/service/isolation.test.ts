@@ -13,7 +13,7 @@ import { fetchFrom } from '../kafka/support/record-batches.ts'
 
 const CUT_OFF = /reaches no majority of the cluster/
 
-test('a broker without its peers sends waiting clients away, and serves what it has @long', async (t) => {
+test('a broker without its peers sends waiting clients away, and serves what it has', async (t) => {
   const cluster = await startKafkaCluster(t, 3)
   const { url, ports } = cluster
   const topic = await cluster.topic('t')

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
+import { test } from 'node:test'
 import { pluck } from '../../support/lists.ts'
 import { runHere } from '../run-command.ts'
 import { startBackupScene, startSite, type Site } from './backup-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const ISSUER = {
   kind: 'jwt',
@@ -17,7 +17,7 @@ function synod({ url }: Site, key: string, words: string) {
   return runHere([...words.split(' '), '--url', url], { SYNOD_API_KEY: key })
 }
 
-test('keys and issuers return only by choice, and revoked ones are marked @long', async (t) => {
+test('keys and issuers return only by choice, and revoked ones are marked', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   await source.topic('orders', 1)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
@@ -76,7 +76,7 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   assert.equal(await open.direct('topic list'), 'again\norders')
 })
 
-test('a schedule returns to its key, so one whose key was revoked stays stopped @long', async (t) => {
+test('a schedule returns to its key, so one whose key was revoked stays stopped', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   await source.topic('mails', 0)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
@@ -100,7 +100,7 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped 
   assert.match(problem ?? '', /lost all rights/)
 })
 
-test('a restore leaves out a stopped webhook, and names the owners whose schedules it takes over @long', async (t) => {
+test('a restore leaves out a stopped webhook, and names the owners whose schedules it takes over', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t, { flags: { 'webhooks.allow': '127.0.0.1' } })
   await source.topic('mails', 0)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
@@ -115,7 +115,7 @@ test('a restore leaves out a stopped webhook, and names the owners whose schedul
   assert.match(err, /schedules that api-key:\w+ had in mails now belong to you/)
 })
 
-test('the copying of dead letters stays stopped after a restore @long', async (t) => {
+test('the copying of dead letters stays stopped after a restore', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   for (const name of ['jobs', 'dead']) await source.topic(name, 0)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
@@ -135,7 +135,7 @@ test('the copying of dead letters stays stopped after a restore @long', async (t
   assert.equal(await isStopped('stopped'), false)
 })
 
-test('a tenant restores its own topic, but opens no other term @long', async (t) => {
+test('a tenant restores its own topic, but opens no other term', async (t) => {
   const { source, folder } = await startBackupScene(t)
   await source.topic('own', 1)
   const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()

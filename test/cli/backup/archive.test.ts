@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { within } from '../../support/eventually.ts'
 import { released } from '../../support/released.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startBackupScene, startSite } from './backup-scene.ts'
 
-test('a backup reads through the archive, and a restore archives again or does without @long', async (t) => {
+test('a backup reads through the archive, and a restore archives again or does without', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t, {
     flags: { 'archive.target': tempDir(t) },
   })
@@ -35,7 +35,7 @@ test('a backup reads through the archive, and a restore archives again or does w
   assert.equal(await bare.exported('orders'), exported)
 })
 
-test('a backup reuses blocks whose history only the archive can still confirm @long', async (t) => {
+test('a backup reuses blocks whose history only the archive can still confirm', async (t) => {
   const { source, fresh, backUp, restore, manifest } = await startBackupScene(t, {
     flags: { 'archive.target': tempDir(t) },
   })

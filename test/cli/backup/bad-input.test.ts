@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import {
   backupIds,
   BlockWriter,
@@ -16,11 +17,10 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { runHere } from '../run-command.ts'
 import { startBackupScene } from './backup-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const OTHER_ID = '2026-01-31-020000-abcdef'
 
-test('whatever the live cluster has allowed is restored, although it would now be refused @long', async (t) => {
+test('whatever the live cluster has allowed is restored, although it would now be refused', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['jobs', 'compacted', 'deleted']) await source.topic(name, 0)
   for (const name of ['compacted', 'deleted'])
@@ -35,7 +35,7 @@ test('whatever the live cluster has allowed is restored, although it would now b
     assert.equal((await getGroup(fresh.cluster, { topic: 'jobs', name })).config.deadLetterTopic, name)
 })
 
-test('each topic fails alone, a temporary error drops nothing, and the same command finishes the rest @long', async (t) => {
+test('each topic fails alone, a temporary error drops nothing, and the same command finishes the rest', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest, flipBit } = await startBackupScene(t)
   for (const name of ['busy', 'damaged', 'good']) await source.topic(name, 2)
   await source.direct('group create busy mailer')
@@ -91,7 +91,7 @@ test('each topic fails alone, a temporary error drops nothing, and the same comm
   assert.equal((await getTopic(fresh.cluster, 'damaged')).config.origin, null)
 })
 
-test('a group that the cluster refuses is named and left out, and so is its webhook @long', async (t) => {
+test('a group that the cluster refuses is named and left out, and so is its webhook', async (t) => {
   const flags = { 'webhooks.allow': '127.0.0.1' }
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t, { flags })
   await source.topic('jobs', 1)
@@ -110,7 +110,7 @@ test('a group that the cluster refuses is named and left out, and so is its webh
   await fresh.put('jobs', { text: 'open' })
 })
 
-test('verify, a dry run and a restore all refuse a forged backup, and the restore writes nothing @long', async (t) => {
+test('verify, a dry run and a restore all refuse a forged backup, and the restore writes nothing', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
   await source.topic('jobs', 3)
   const saved = await manifest((await backUp()).id)

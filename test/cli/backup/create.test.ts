@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { readRecordBlock } from '../../../src/cli/backup/checks.ts'
 import { BlockWriter, writeManifest, type RecordBlock } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
@@ -11,7 +12,6 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, type SeenRequest } from '../faulty-proxy.ts'
 import { commandsAt, runHere } from '../run-command.ts'
 import { startBackupScene } from './backup-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const isRecordRead = ({ path }: SeenRequest): boolean => path.includes('/copy?')
 const isBoundsRead = ({ path }: SeenRequest): boolean => path.includes('/copy/bounds')
@@ -20,7 +20,7 @@ async function segmentBytesOf(store: FolderStore, block: RecordBlock): Promise<B
   return Buffer.concat(pluck(await readRecordBlock({ store, codec: PARQUET }, block), 'bytes'))
 }
 
-test('a backup writes only new records, and none that were trimmed @long', async (t) => {
+test('a backup writes only new records, and none that were trimmed', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
   const rangesOf = async ({ id }: { id: string }) =>
     (await manifest(id)).topics[0]!.partitions[0]!.blocks.map(
@@ -42,7 +42,7 @@ test('a backup writes only new records, and none that were trimmed @long', async
   assert.deepEqual(await rangesOf(await backUp('--full')), ['3-6 new'])
 })
 
-test('blocks are not reused after an erasure, or if they are gone @long', async (t) => {
+test('blocks are not reused after an erasure, or if they are gone', async (t) => {
   const { source, folder, backUp, manifest } = await startBackupScene(t)
   const store = new FolderStore(folder)
   const blockOf = async ({ id }: { id: string }) => (await manifest(id)).topics[0]!.partitions[0]!.blocks[0]!
@@ -58,7 +58,7 @@ test('blocks are not reused after an erasure, or if they are gone @long', async 
   assert.ok(repaired.writtenBytes > 0)
 })
 
-test('a backup follows the changes that happen while it runs @long', async (t) => {
+test('a backup follows the changes that happen while it runs', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   const atFirstRead = (change: () => Promise<unknown>) => {
     let changing: Promise<unknown> | undefined
@@ -89,7 +89,7 @@ test('a backup follows the changes that happen while it runs @long', async (t) =
     assert.equal(await fresh.exported(name), await source.exported(name))
 })
 
-test('a response that breaks is read again at another broker, and a failed backup does not exist @long', async (t) => {
+test('a response that breaks is read again at another broker, and a failed backup does not exist', async (t) => {
   const { source, fresh, folder, backUp, restore } = await startBackupScene(t)
   await source.topic('orders', 0)
   await source.put('orders', { text: 'one' })
@@ -107,7 +107,7 @@ test('a response that breaks is read again at another broker, and a failed backu
   assert.equal(await fresh.exported('orders'), await source.exported('orders'))
 })
 
-test('--keep counts per cluster and selection, and deletes only blocks that no backup needs @long', async (t) => {
+test('--keep counts per cluster and selection, and deletes only blocks that no backup needs', async (t) => {
   const { source, fresh, folder, backUp, blockFiles } = await startBackupScene(t)
   await source.topic('orders', 3)
   await fresh.topic('orders', 1)
@@ -130,7 +130,7 @@ test('--keep counts per cluster and selection, and deletes only blocks that no b
   await assert.rejects(backUp('--topics orders,odrers'), /No topic matches odrers/)
 })
 
-test('--keep never deletes a backup that began later, so two runs cannot delete each other @long', async (t) => {
+test('--keep never deletes a backup that began later, so two runs cannot delete each other', async (t) => {
   const { source, folder, backUp, manifest } = await startBackupScene(t)
   await source.topic('orders', 3)
   let later: Promise<string> | undefined
@@ -140,7 +140,7 @@ test('--keep never deletes a backup that began later, so two runs cannot delete 
   await manifest((JSON.parse(await later!) as { id: string }).id)
 })
 
-test('--keep spares the blocks of a backup that is running, until its mark has expired @long', async (t) => {
+test('--keep spares the blocks of a backup that is running, until its mark has expired', async (t) => {
   const { source, folder, backUp, blockFiles } = await startBackupScene(t)
   const pruneAll = () => source.direct(`backup create ${folder} --full --keep 1`)
   await source.topic('orders', 3)
@@ -165,7 +165,7 @@ test('--keep spares the blocks of a backup that is running, until its mark has e
   await assert.rejects(backUp(), /Blocks were deleted/)
 })
 
-test('verify and restore find a flipped bit, a missing block and a name outside the target @long', async (t) => {
+test('verify and restore find a flipped bit, a missing block and a name outside the target', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest, flipBit } = await startBackupScene(t)
   const verify = (...more: string[]) => runHere(['backup', 'verify', folder, ...more])
   await source.topic('orders', 3)
@@ -198,7 +198,7 @@ test('verify and restore find a flipped bit, a missing block and a name outside 
   assert.match((await verify('--all')).out, /names a file that is not a block/)
 })
 
-test('verify rejects a record that a broker would refuse, although its checksums are right @long', async (t) => {
+test('verify rejects a record that a broker would refuse, although its checksums are right', async (t) => {
   const { source, folder, backUp, manifest } = await startBackupScene(t)
   const store = new FolderStore(folder)
   await source.topic('orders', 0)
@@ -223,7 +223,7 @@ test('verify rejects a record that a broker would refuse, although its checksums
   )
 })
 
-test('list shows the backups, and the contents of one @long', async (t) => {
+test('list shows the backups, and the contents of one', async (t) => {
   const { source, folder, backUp } = await startBackupScene(t)
   const list = async (...more: string[]) => (await runHere(['backup', 'list', folder, ...more])).out
   await source.topic('orders', 3, '--partitions 2')
@@ -236,7 +236,7 @@ test('list shows the backups, and the contents of one @long', async (t) => {
   assert.deepEqual(pluck(JSON.parse(await list('--json')).backups as { id: string }[], 'id'), ids)
 })
 
-test('a target that cannot be used is explained @long', async (t) => {
+test('a target that cannot be used is explained', async (t) => {
   const { folder, backUp } = await startBackupScene(t)
   for (const target of ['', 'gs://bucket', 's3:/bucket', 's3://', 's3://bucket/../other'])
     assert.equal((await runHere(['backup', 'list', target])).code, 64, target)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { readBounds } from '../../../src/cli/backup/records.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
@@ -18,7 +19,6 @@ import {
   textsOf,
   WITH_KAFKA,
 } from './work-chain.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const SCHEDULE = '/v1/topics/{topic}/schedules/{schedule}'
 
@@ -40,7 +40,7 @@ async function compacted({ cluster }: Site, topic: string): Promise<void> {
   })
 }
 
-test('a backup reads past an open transaction, and the next one has it @long', async (t) => {
+test('a backup reads past an open transaction, and the next one has it', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t, WITH_KAFKA)
   await source.topic('jobs', 2)
   await source.topic('results', 0)
@@ -58,7 +58,7 @@ test('a backup reads past an open transaction, and the next one has it @long', a
   assert.equal(await fresh.exported('later'), await source.exported('results'))
 })
 
-test('a backup waits for the marker of a committed transaction, or names it and fails @long', async (t) => {
+test('a backup waits for the marker of a committed transaction, or names it and fails', async (t) => {
   const { source, fresh, folder, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 1)
   for (const name of ['near', 'far']) await source.topic(name, 0)
@@ -84,7 +84,7 @@ test('a backup waits for the marker of a committed transaction, or names it and 
   assert.deepEqual([await textsOf(fresh, 'near'), await textsOf(fresh, 'far')], [['v0'], ['v0']])
 })
 
-test('a transaction that commits between the reads of two ends is whole, or absent @long', async (t) => {
+test('a transaction that commits between the reads of two ends is whole, or absent', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['a', 'b']) await source.topic(name, 0)
   let count = 0
@@ -103,7 +103,7 @@ test('a transaction that commits between the reads of two ends is whole, or abse
   )
 })
 
-test('a backup has the outputs in topics, partitions and schedules that appear while it runs @long', async (t) => {
+test('a backup has the outputs in topics, partitions and schedules that appear while it runs', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 1)
   await source.topic('grown', 0)
@@ -124,7 +124,7 @@ test('a backup has the outputs in topics, partitions and schedules that appear w
   assert.deepEqual((await take(fresh, 'jobs')).texts, [])
 })
 
-test('a complete list has the schedules that move, are replaced or are created between its pages @long', async (t) => {
+test('a complete list has the schedules that move, are replaced or are created between its pages', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   const params = (schedule: string) => ({ path: { topic: 'mails', schedule } })
   const put = (name: string, delay: string, text = name) =>
@@ -160,7 +160,7 @@ test('a complete list has the schedules that move, are replaced or are created b
   assert.deepEqual(await textsOf(fresh, 'mails'), ['fired'])
 })
 
-test('compaction during a backup loses no key, and splits no transaction @long', async (t) => {
+test('compaction during a backup loses no key, and splits no transaction', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('table', 0, '--set cleanup=compact --set compactWithinMs=1s')
   await source.topic('ledger', 0)
@@ -178,7 +178,7 @@ test('compaction during a backup loses no key, and splits no transaction @long',
   }
 })
 
-test('a backup has the outputs of the jobs that are trimmed before it can read them @long', async (t) => {
+test('a backup has the outputs of the jobs that are trimmed before it can read them', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 2)
   await source.topic('results', 0)
@@ -192,7 +192,7 @@ test('a backup has the outputs of the jobs that are trimmed before it can read t
   assert.deepEqual([await textsOf(fresh, 'results'), (await take(fresh, 'jobs')).texts], [['v0'], ['v1']])
 })
 
-test('a backup of some topics says that it lacks the outputs in the others @long', async (t) => {
+test('a backup of some topics says that it lacks the outputs in the others', async (t) => {
   const { source, backUp } = await startBackupScene(t)
   for (const name of ['jobs', 'plain', 'dead']) await source.topic(name, 1)
   await createQueue(source, 'jobs', { deadLetterTopic: 'dead' })
@@ -202,7 +202,7 @@ test('a backup of some topics says that it lacks the outputs in the others @long
     assert.deepEqual((await backUp(options)).warnings, [])
 })
 
-test('blocks are not reused after a copy of the data folder was put back @long', async (t) => {
+test('blocks are not reused after a copy of the data folder was put back', async (t) => {
   const { fresh, backUp, restore } = await startBackupScene(t)
   const [dataFolder, copy] = [join(tempDir(t), 'data'), join(tempDir(t), 'copy')]
   const [port] = await freePorts(1, '127.0.0.1', new Set())
@@ -236,7 +236,7 @@ test('blocks are not reused after a copy of the data folder was put back @long',
   await site.broker.stop()
 })
 
-test('a topic that is created again just before its records are read does not fail the backup @long', async (t) => {
+test('a topic that is created again just before its records are read does not fail the backup', async (t) => {
   const { source, backUp } = await startBackupScene(t)
   for (const name of ['other', 'own']) await source.topic(name, 2)
   source.proxy.fault = async ({ path }) => {

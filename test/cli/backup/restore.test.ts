@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { writeManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
 import { getGroup, getTopic } from '../../../src/cli/client/calls.ts'
@@ -7,7 +8,6 @@ import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { startBackupScene, timeBetween, type Site } from './backup-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const GROUP = '/v1/topics/{topic}/groups/{group}'
 const DAY_MS = 86_400_000
@@ -22,7 +22,7 @@ async function createQueue({ api }: Site, topic: string, config = {}): Promise<v
   await api.PUT(GROUP, { params: { path: { topic, group: 'mailer' } }, body })
 }
 
-test('a restore brings back records, settings and groups, and workers continue where they were @long', async (t) => {
+test('a restore brings back records, settings and groups, and workers continue where they were', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 4, '--partitions 2 --set retentionMs=7d')
   await source.topic('table', 0, '--set cleanup=compact')
@@ -57,7 +57,7 @@ test('a restore brings back records, settings and groups, and workers continue w
   assert.match(await fresh.direct('group records jobs mailer --state parked'), /0@0 v0\n.*no address/)
 })
 
-test('a restore checks names and dead-letter topics before it writes anything @long', async (t) => {
+test('a restore checks names and dead-letter topics before it writes anything', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['dead', 'jobs', 'other']) await source.topic(name, 1)
   await createQueue(source, 'jobs', { deadLetterTopic: 'dead' })
@@ -97,7 +97,7 @@ test('a restore checks names and dead-letter topics before it writes anything @l
   )
 })
 
-test('a restore continues after an interruption at any of its writes @long', async (t) => {
+test('a restore continues after an interruption at any of its writes', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('a', 2)
   await source.topic('b', 0)
@@ -137,7 +137,7 @@ test('a restore continues after an interruption at any of its writes @long', asy
   assert.equal(await fresh.exported('b'), await source.exported('b'))
 })
 
-test('--until cuts the records, moves groups back, and uses the first backup after that time @long', async (t) => {
+test('--until cuts the records, moves groups back, and uses the first backup after that time', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 2)
   await source.topic('deleted', 1)
@@ -168,7 +168,7 @@ test('--until cuts the records, moves groups back, and uses the first backup aft
   await assert.rejects(restore('--until 2026-01-31T12:00'), /with its zone/)
 })
 
-test('--until names the earlier backup if a topic was replaced or trimmed after that time @long', async (t) => {
+test('--until names the earlier backup if a topic was replaced or trimmed after that time', async (t) => {
   const { source, backUp, restore } = await startBackupScene(t)
   for (const name of ['kept', 'replaced', 'trimmed']) await source.topic(name, 3)
   const { id } = await backUp()
@@ -183,7 +183,7 @@ test('--until names the earlier backup if a topic was replaced or trimmed after 
   )
 })
 
-test('a topic whose name someone has taken meanwhile fails alone @long', async (t) => {
+test('a topic whose name someone has taken meanwhile fails alone', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['a', 'b']) await source.topic(name, 2)
   await backUp()
@@ -203,7 +203,7 @@ test('a topic whose name someone has taken meanwhile fails alone @long', async (
   await fresh.put('b', { text: 'open' })
 })
 
-test('--backup takes a day or yesterday, and records that have expired need --retention @long', async (t) => {
+test('--backup takes a day or yesterday, and records that have expired need --retention', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
   await source.topic('logs', 2, '--set retentionMs=1h')
   const today = await manifest((await backUp()).id)
@@ -230,7 +230,7 @@ test('--backup takes a day or yesterday, and records that have expired need --re
   )
 })
 
-test('replicas fit a cluster of another size @long', async (t) => {
+test('replicas fit a cluster of another size', async (t) => {
   const { source: three, fresh: one, folder, backUp, restore } = await startBackupScene(t, { sourceSize: 3 })
   const replicasOf = async (name: string) =>
     (await getTopic(three.cluster, name)).partitions[0]!.replicas.length

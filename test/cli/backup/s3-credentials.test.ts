@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { test } from '../../support/runner/tiers.ts'
+import { test } from 'node:test'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runSynod } from '../run-synod.ts'
 
@@ -23,7 +23,7 @@ const RESPONSES: Readonly<Record<string, string>> = {
     </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`,
 }
 
-test('requests to S3 are signed with the credentials of a profile or a role @long', async (t) => {
+test('requests to S3 are signed with the credentials of a profile or a role', async (t) => {
   let signer = ''
   let region: string | undefined
   let failuresLeft = 0

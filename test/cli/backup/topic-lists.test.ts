@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { getGroup } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { mapConcurrently } from '../../../src/base/collections.ts'
@@ -7,11 +8,10 @@ import { startHttpServer } from '../../support/http-server.ts'
 import { pluck, upTo } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { startBackupScene, startSite, type Site } from './backup-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const SCHEDULES = '/v1/topics/{topic}/schedules'
 
-test('schedules return, and one that came due fires once, also if the restore is interrupted @long', async (t) => {
+test('schedules return, and one that came due fires once, also if the restore is interrupted', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   const put = (schedule: string, body: object) =>
     source.api.PUT(`${SCHEDULES}/{schedule}`, { params: { path: { topic: 'mails', schedule } }, body })
@@ -51,7 +51,7 @@ test('schedules return, and one that came due fires once, also if the restore is
   )
 })
 
-test('schedules with the same due time keep their order, also after an interruption @long', async (t) => {
+test('schedules with the same due time keep their order, also after an interruption', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   const path = { topic: 'prices' }
   const names = async ({ api }: Site) =>
@@ -76,7 +76,7 @@ test('schedules with the same due time keep their order, also after an interrupt
   assert.deepEqual(await names(fresh), await names(source))
 })
 
-test('a webhook returns paused at its position, and one that the cluster refuses is named @long', async (t) => {
+test('a webhook returns paused at its position, and one that the cluster refuses is named', async (t) => {
   const flags = { 'webhooks.allow': '127.0.0.1' }
   const { source, fresh, backUp, restore } = await startBackupScene(t, { flags })
   const offsets = new Set<unknown>()

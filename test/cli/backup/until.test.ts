@@ -1,11 +1,11 @@
 // `restore --until` keeps the rule of backups, or says what it cannot keep.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { startBackupScene, timeBetween } from './backup-scene.ts'
 import { createQueue, finishJob, kafkaProducer, take, textsOf, WITH_KAFKA } from './work-chain.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('jobs and schedules whose outputs are cut off wait again, and a group without an earlier backup is named @long', async (t) => {
+test('jobs and schedules whose outputs are cut off wait again, and a group without an earlier backup is named', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('jobs', 3)
   await source.topic('results', 0)
@@ -37,7 +37,7 @@ test('jobs and schedules whose outputs are cut off wait again, and a group witho
   )
 })
 
-test('a transaction with records on both sides of the time is left out, also if its topics are restored one by one @long', async (t) => {
+test('a transaction with records on both sides of the time is left out, also if its topics are restored one by one', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t, WITH_KAFKA)
   for (const name of ['a', 'b']) await source.topic(name, 0)
   const [first, second] = [await kafkaProducer(t, source, 'first'), await kafkaProducer(t, source, 'second')]

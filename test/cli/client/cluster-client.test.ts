@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { getTopic, listTopicNames, readCluster, whichCluster } from '../../../src/cli/client/calls.ts'
 import { ProblemError, UnreachableError } from '../../../src/cli/client/errors.ts'
 import { withRetries } from '../../../src/cli/client/retry.ts'
@@ -8,7 +9,6 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, OUTCOME_UNKNOWN, rateLimited, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 test('a call of a command', async (t) => {
   const scene = await startTopicBroker(t)

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { parse } from 'yaml'
 import { z } from 'zod'
 
 import { checkedApi } from '../../api/http/support/open-gateway.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { runHere } from '../run-command.ts'
 
 const EXAMPLE = /```yaml\n([^]*?)```/
   .exec(readFileSync('docs/guides/apply.md', 'utf8'))![1]!
   .replace('example.org', 'invalid')
 
-test('synod apply @long', async (t) => {
+test('synod apply', async (t) => {
   const { publicUrl: url } = await startLocalBroker(t)
   const folder = mkdtempSync(join(tmpdir(), 'synod-apply-'))
   t.after(() => rmSync(folder, { recursive: true }))

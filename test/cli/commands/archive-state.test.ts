@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { renameSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import type { Schemas } from 'synod-client/api'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { within } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runHere } from '../run-command.ts'
 
 const WAIT_MS = 20_000
 
-test('topic show, the topic list, doctor and the metrics follow the archive into an outage @long', async (t) => {
+test('topic show, the topic list, doctor and the metrics follow the archive into an outage', async (t) => {
   const target = join(tempDir(t), 'archive')
   const { publicUrl: url } = await startLocalBroker(t, { 'archive.target': target })
   const synod = async (...words: string[]) => (await runHere([...words, '--url', url])).out

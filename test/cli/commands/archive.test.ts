@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { test } from 'node:test'
 import { duckdbQuery, sparkQuery } from '../../../src/base/display/archive-query.ts'
 import { within } from '../../support/eventually.ts'
 import { released } from '../../support/released.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startSite } from '../backup/backup-scene.ts'
 import { runHere } from '../run-command.ts'
 
-test('synod topic files lists, queries, verifies and repairs an archive @long', async (t) => {
+test('synod topic files lists, queries, verifies and repairs an archive', async (t) => {
   const target = tempDir(t)
   const { direct: synod, topic, broker, url } = await startSite(t, 1, { 'archive.target': target })
   const run = (words: string) => runHere([...words.split(' '), '--url', url])
@@ -66,7 +66,7 @@ test('synod topic files lists, queries, verifies and repairs an archive @long', 
   await within(10_000, () => assert.deepEqual([existsSync(stray), existsSync(address)], [false, false]))
 })
 
-test('synod apply gives an existing topic an archive, and lowers its local limits without asking @long', async (t) => {
+test('synod apply gives an existing topic an archive, and lowers its local limits without asking', async (t) => {
   const { direct: synod, topic, broker } = await startSite(t, 1, { 'archive.target': tempDir(t) })
   const file = join(tempDir(t), 'synod.yaml')
   await topic('orders', 3)

@@ -1,16 +1,16 @@
 // `synod cluster`, `broker`, `partition` and `operation`. Each step leaves the cluster to the next one.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { startLocalCluster } from '../../support/local-broker.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { commandsAt, runCommand, startCommand } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const operationIn = (text: string): string => /op\d+/.exec(text)?.[0] ?? assert.fail(text)
 
-test('the commands that administer a cluster @long', async (t) => {
+test('the commands that administer a cluster', async (t) => {
   const brokers = await startLocalCluster(t, 4, { leaderBalance: 'off' })
   const [url = '', , , lastUrl = ''] = pluck(brokers, 'publicUrl')
   const run = commandsAt(url)

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 import { SHELLS } from '../../../src/cli/commands/completion.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { runHere } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** The words in the first column of a section of the help, which commander itself writes. */
 async function namesInHelp(
@@ -29,7 +28,7 @@ function offeredByBash(script: string, ...words: readonly string[]): readonly st
 }
 
 describe('synod completion', () => {
-  test('names every command, and every option of those below, in each shell @long', async () => {
+  test('names every command, and every option of those below, in each shell', async () => {
     const commands = await namesInHelp('Commands')
     assert.ok(commands.length > 12, commands.join())
     const below = await namesInHelp('Commands', 'topic')
@@ -47,7 +46,7 @@ describe('synod completion', () => {
     }
   })
 
-  test('completes in a real bash @long', { skip: !isThere('bash') }, async () => {
+  test('completes in a real bash', { skip: !isThere('bash') }, async () => {
     const { out: script } = await runHere(['completion', 'bash'])
     assert.deepEqual(offeredByBash(script, 'synod', 'comp'), ['completion'])
     assert.deepEqual(offeredByBash(script, 'synod', 'topic', 'ex'), ['export'])
@@ -57,7 +56,7 @@ describe('synod completion', () => {
   })
 
   for (const shell of ['zsh', 'fish'])
-    test(`is a script that ${shell} can read @long`, { skip: !isThere(shell) }, async () => {
+    test(`is a script that ${shell} can read`, { skip: !isThere(shell) }, async () => {
       const { out } = await runHere(['completion', shell])
       const { status, stderr } = spawnSync(shell, ['-n'], { input: out, encoding: 'utf8' })
       assert.equal(status, 0, stderr)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { startHttpServer } from '../../support/http-server.ts'
@@ -9,7 +9,6 @@ import { startLocalBroker } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runHere } from '../run-command.ts'
 import type { Run } from '../run-synod.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 function findingsOf({ out }: Run): readonly Finding[] {
   return JSON.parse(out) as readonly Finding[]
@@ -20,7 +19,7 @@ function settingsOf(folder: string, port: string | number): string[] {
 }
 
 describe('synod doctor', () => {
-  test('accepts a healthy cluster and the port of its own broker @long', async (t) => {
+  test('accepts a healthy cluster and the port of its own broker', async (t) => {
     const { publicUrl: url } = await startLocalBroker(t)
     const settings = settingsOf(tempDir(t), new URL(url).port)
     const run = await runHere(['doctor', '--url', url, '--json', ...settings])

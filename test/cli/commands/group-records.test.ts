@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { checkGroups } from '../../../src/cli/doctor/groups.ts'
 import { PARKING_QUEUE, QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, startFaultyProxy } from '../faulty-proxy.ts'
 import { clusterAt, commandsAt } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod group, on single records @long', async (t) => {
+test('synod group, on single records', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
   const proxy = await startFaultyProxy(t, url)
   const run = (words: string, ...more: string[]) => commandsAt(proxy.url)(`group ${words}`, ...more)

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { PARKING_QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { commandsAt } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod group @long', async (t) => {
+test('synod group', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
   const run = (words: string) => commandsAt(url)(`group ${words}`)
 

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { test } from 'node:test'
 
 import { postBatch } from '../../../src/cli/client/calls.ts'
 import { ClusterClient, dataOf } from '../../../src/cli/client/cluster-client.ts'
@@ -11,13 +12,12 @@ import { tail as runTail } from '../../../src/cli/commands/records/tail.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { clusterAt, collectOutput, commandsAt, startCommand } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const LONG = '{"id":12345678901234567890}'
 const offsetsIn = (lines: string) =>
   Array.from(lines.matchAll(/"offset":(\d+)/g), ([, offset]) => Number(offset))
 
-test('the commands for record keys @long', async (t) => {
+test('the commands for record keys', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-keys-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const clusterSecretFile = join(folder, 'secret')

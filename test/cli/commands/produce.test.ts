@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
+import { test } from 'node:test'
 import { CommanderError } from 'commander'
 import { JSON_DEPTH_MAX } from '../../../src/base/codec/json-syntax.ts'
 import { produce, type ProduceOptions } from '../../../src/cli/commands/records/produce.ts'
@@ -9,9 +10,8 @@ import { NO_QUORUM, OUTCOME_UNKNOWN, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, DEAD_URL, runCommand } from '../run-command.ts'
 import { runSynod } from '../run-synod.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod produce @long', async (t) => {
+test('synod produce', async (t) => {
   const openTopic = await startTopicBroker(t)
   const scene = async (inner: typeof t, counts?: readonly number[]) => {
     const topic = await openTopic(inner, counts)

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
+import { test } from 'node:test'
 import { produce } from '../../../src/cli/commands/records/produce.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { collectOutput } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod schedule @long', async (t) => {
+test('synod schedule', async (t) => {
   const openTopic = await startTopicBroker(t)
 
   await t.test('puts, lists, shows, moves, runs and cancels', async (t) => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { postBatch } from '../../../src/cli/client/calls.ts'
 import { tail, type TailOptions } from '../../../src/cli/commands/records/tail.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod tail @long', async (t) => {
+test('synod tail', async (t) => {
   const openTopic = await startTopicBroker(t)
   const scene = async (inner: typeof t, counts: readonly number[]) => {
     const topic = await openTopic(inner, counts)

@@ -3,13 +3,13 @@ import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { initFolder } from '../../../src/cli/tls/init-folder.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runHere } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('init writes certificates that pass the strict checks of OpenSSL, and show describes them @long', async (t) => {
+test('init writes certificates that pass the strict checks of OpenSSL, and show describes them', async (t) => {
   const folder = tempDir(t)
   const path = (file: string) => join(folder, file)
   const { code, out } = await runHere(['tls', 'init', '10.0.0.1', 'Two.example,fd00::2', '--folder', folder])
@@ -43,7 +43,7 @@ test('init writes certificates that pass the strict checks of OpenSSL, and show 
   assert.deepEqual([refused.code, refused.out], [EXIT.usage, ''])
 })
 
-test('a second run keeps the CA, and never replaces one whose key is missing @long', async (t) => {
+test('a second run keeps the CA, and never replaces one whose key is missing', async (t) => {
   const folder = tempDir(t)
   const read = (file: string) => new X509Certificate(readFileSync(join(folder, file)))
   await initFolder(folder, ['one'])

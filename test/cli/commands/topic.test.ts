@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { CommanderError } from 'commander'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/base/topic-settings.ts'
 import { ProblemError } from '../../../src/cli/client/errors.ts'
 import { runCommand } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod topic @long', async (t) => {
+test('synod topic', async (t) => {
   const scene = await startTopicBroker(t)
 
   await t.test('creates a topic with only the given options, and reports that it exists', async (t) => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { isSignedBy, startReceiver } from '../../services/webhooks/receiver.ts'
 import { startWebhookBroker } from '../../services/webhooks/scene.ts'
 import { within } from '../../support/eventually.ts'
 import { commandsAt } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('synod webhook takes a webhook through its life @long', async (t) => {
+test('synod webhook takes a webhook through its life', async (t) => {
   const { url, scene } = await startWebhookBroker(t)
   const synod = commandsAt(url)
   const shows = (expected: RegExp) =>

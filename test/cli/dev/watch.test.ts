@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 import { startBroker } from '../../../src/broker/broker.ts'
 import { loadConfig } from '../../../src/broker/config/config.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
@@ -9,7 +9,6 @@ import { startLocalBroker } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { commandsAt, DEAD_URL } from '../run-command.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 function look(controller: string | undefined, ...brokers: (readonly [state: string, leaderCount: number])[]) {
   const items = brokers.map(([state, leaderCount], index) => ({ id: String(index + 1), state, leaderCount }))
@@ -31,7 +30,7 @@ describe('changesBetween', () => {
   })
 })
 
-test('the watchers of a dev cluster @long', async (t) => {
+test('the watchers of a dev cluster', async (t) => {
   const { publicUrl: url } = await startLocalBroker(t)
   // Its peers never start.
   const [port = 0] = await freePorts(1, '127.0.0.1', new Set())

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { checkArchive, isArchiveWork } from '../../../src/cli/doctor/archive.ts'
 import type { HealthEntry, PartitionView } from '../../../src/cli/doctor/probe.ts'
 import { archiveScene, MIB } from '../../services/log/archive/scene.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** Gives the doctor's check what real brokers report, in virtual time, because some faults take minutes to show. */
 async function examined(t: TestContext) {
@@ -57,7 +56,7 @@ async function examined(t: TestContext) {
   return { ...scene, inputs, expectFindings }
 }
 
-test('doctor names each fault of the store once, and a backlog only when it is overdue @long', async (t) => {
+test('doctor names each fault of the store once, and a backlog only when it is overdue', async (t) => {
   const { cluster, bucket, topic, produce, released, alter, inputs, expectFindings, leader } =
     await examined(t)
   await produce('a=1')
@@ -115,7 +114,7 @@ test('doctor names each fault of the store once, and a backlog only when it is o
   assert.deepEqual([state!.highWatermark, state!.archive], [2, undefined], 'Only a leader knows the backlog.')
 })
 
-test('doctor tells unknown files from missing ones, and says why the files of a deleted topic stay @long', async (t) => {
+test('doctor tells unknown files from missing ones, and says why the files of a deleted topic stay', async (t) => {
   const { cluster, bucket, produce, released, expectFindings } = await examined(t)
   await produce('a=1')
   await released()

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { CommandError } from '../../../src/cli/process/errors.ts'
 import { LineSource } from '../../../src/cli/process/line-source.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const MANY = { countMax: 1_000, bytesMax: 1_000_000 }
 
@@ -60,7 +59,7 @@ describe('LineSource', () => {
     await assert.rejects(mixed.take(MANY), /Line 2/)
   })
 
-  test('returns the same lines however the bytes are split @long', async () => {
+  test('returns the same lines however the bytes are split', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é', '😀', '\n', '"') })
     await fc.assert(
       fc.asyncProperty(text, fc.array(fc.nat({ max: 40 })), async (content, cuts) => {

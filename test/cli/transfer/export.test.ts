@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { getTopic } from '../../../src/cli/client/calls.ts'
 import { UnreachableError } from '../../../src/cli/client/errors.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const placesIn = (text: string): string[] =>
   [...text.matchAll(/^\{.*"partition":(\d+),"offset":(\d+),.*\}$/gm)].map(
     ([, partition, offset]) => `${partition}@${offset}`,
   )
 
-test('synod topic export @long', async (t) => {
+test('synod topic export', async (t) => {
   const openTopic = await startTopicBroker(t)
   const scene = async (inner: typeof t, counts = [3, 1]) => {
     const topic = await openTopic(inner, counts)

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { upTo } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { NO_QUORUM, type Fault } from '../faulty-proxy.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const LINES = [
   '{"topic":"a","partition":0,"offset":5,"value":1.0}',
@@ -15,7 +15,7 @@ const LINES = [
   '{"partition":0,"key":"d"}',
 ]
 
-test('synod topic import @long', async (t) => {
+test('synod topic import', async (t) => {
   const openTopic = await startTopicBroker(t)
   const scene = async (inner: typeof t, partitionCount = 1) => {
     const topic = await openTopic(inner, upTo(partitionCount).fill(0))

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { pluck } from '../../support/lists.ts'
 import { CASES } from './cases.ts'
 import type { Deeds } from './deeds.ts'
 import { runScript, type ScriptRun } from './run-script.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** More than any script here needs, and never waited for. */
 const LONG_MS = 60_000
@@ -46,7 +46,7 @@ function failed({ cases }: ScriptRun): readonly string[] {
   return cases.filter(({ isPassed }) => !isPassed).map(({ name }) => name)
 }
 
-test('a script that reports every case in its order passes @long', async () => {
+test('a script that reports every case in its order passes', async () => {
   const result = await run('pass(cases)')
   assert.deepEqual([failed(result), result.faults], [[], []])
   assert.deepEqual(pluck(result.cases, 'name'), [...CASES])
@@ -60,7 +60,7 @@ test('a failed case keeps its message, and later cases still count', async () =>
   assert.equal(result.cases.find(({ name }) => name === 'page')?.detail, 'One is missing.')
 })
 
-test('a hanging script is killed with its children, and its unreported cases fail @long', async () => {
+test('a hanging script is killed with its children, and its unreported cases fail', async () => {
   // The child keeps the output open, so the run ends only if the child is killed too.
   const result = await run(
     `
@@ -74,7 +74,7 @@ test('a hanging script is killed with its children, and its unreported cases fai
   assert.deepEqual(result.faults, [`It said nothing for ${HANG_MS} ms.`])
 })
 
-test('a script that skips a case, repeats one or reports one too many fails @long', async () => {
+test('a script that skips a case, repeats one or reports one too many fails', async () => {
   const skipping = await run(`pass(cases.filter((name) => name !== 'batch'))`)
   assert.deepEqual(failed(skipping), CASES.slice(2))
   assert.deepEqual(skipping.faults, [`It reported '${CASES[3]}' where 'batch' was due.`])
@@ -84,7 +84,7 @@ test('a script that skips a case, repeats one or reports one too many fails @lon
   assert.deepEqual([failed(more), more.faults], [[], ["It reported 'extra' where 'the end' was due."]])
 })
 
-test('a script that ends early or with another exit code than 0 fails @long', async () => {
+test('a script that ends early or with another exit code than 0 fails', async () => {
   const early = await run('pass(cases.slice(0, -1))')
   assert.deepEqual([failed(early), early.faults], [[CASES.at(-1)], []])
   const late = await run('pass(cases); process.exitCode = 3')
@@ -98,7 +98,7 @@ test('a script that ends early or with another exit code than 0 fails @long', as
   assert.deepEqual(failed(missing), [...CASES])
 })
 
-test('a line that violates the protocol fails the script @long', async () => {
+test('a line that violates the protocol fails the script', async () => {
   for (const line of ['hello', '{"case":"create"}', '{"case":"create","ok":false}', 'null']) {
     const result = await run(`console.log(${JSON.stringify(line)}); pass(cases)`)
     assert.deepEqual(result.faults, [`It wrote a line that is none of the contract: ${line}`])
@@ -106,7 +106,7 @@ test('a line that violates the protocol fails the script @long', async () => {
   }
 })
 
-test('actions run in order and are confirmed, and an unknown or failing one ends the script @long', async () => {
+test('actions run in order and are confirmed, and an unknown or failing one ends the script', async () => {
   const deeds = new RecordedDeeds()
   const conversation = `
     const answers = require('node:readline').createInterface({ input: process.stdin })[Symbol.asyncIterator]()

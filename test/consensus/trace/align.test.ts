@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { align } from '../../../src/consensus/trace/align.ts'
 import { complete } from '../../../src/consensus/trace/complete.ts'
 import type { MessageTrace, TraceEvent } from '../../../src/consensus/trace/event.ts'
 import { pack, unpack } from '../../../src/consensus/trace/packed.ts'
 import { Random } from '../../support/random.ts'
 import { arrowsOf, assertCausal } from './support.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 function merge(events: readonly TraceEvent[], toleranceMs: number): TraceEvent[] {
   return complete([...align(events, toleranceMs).values()])
@@ -25,7 +25,7 @@ function end(kind: MessageTrace['kind'], broker: number, peer: number, atMs: num
   }
 }
 
-test('Keeps every message and lets none arrive before it left, however the clocks of five brokers differ @long', () => {
+test('Keeps every message and lets none arrive before it left, however the clocks of five brokers differ', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new Random(seed)
     const errors = Array.from({ length: 6 }, () => random.next() * 4)

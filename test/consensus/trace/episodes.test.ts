@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { isMessage, type Episode } from '../../../src/consensus/trace/event.ts'
 import { RING_EVENTS } from '../../../src/consensus/trace/ring.ts'
 import { ARCHIVED_EVENTS_MAX } from '../../../src/consensus/trace/tracer.ts'
@@ -6,7 +7,6 @@ import { brokerId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { arrowsOf, assertCausal, assertInOrder } from './support.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 function traceAt(cluster: TestCluster, at: number, topic: Topic, slot?: number) {
   return cluster.ports(at).topics.trace(topic, 0, slot) as AsyncGenerator<readonly Episode[], never>
@@ -35,7 +35,7 @@ async function append(cluster: TestCluster, topic: Topic, count: number): Promis
     await cluster.finish(cluster.append(cluster.leaderOf(topic), topic, 'secret'))
 }
 
-test('Shows the path of a record that was stored before the watch began @long', async (t) => {
+test('Shows the path of a record that was stored before the watch began', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -62,7 +62,7 @@ test('Shows the path of a record that was stored before the watch began @long', 
   assert.doesNotMatch(JSON.stringify(episodes), /secret/)
 })
 
-test('Shows an election with the last messages of the dead leader, and its catch-up when it is back @long', async (t) => {
+test('Shows an election with the last messages of the dead leader, and its catch-up when it is back', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const dead = cluster.leaderOf(topic)
@@ -106,7 +106,7 @@ test('Shows an election with the last messages of the dead leader, and its catch
   assertInOrder(arrowsOf(catchUp.events), [`${leader}>${dead} acceptSync`, `${dead}>${leader} accepted`])
 })
 
-test('Shows a follower that gets the entries which it missed as a catch-up @long', async (t) => {
+test('Shows a follower that gets the entries which it missed as a catch-up', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -124,7 +124,7 @@ test('Shows a follower that gets the entries which it missed as a catch-up @long
   assert.equal(arrowsOf(events).at(-1), `${away}>${leader} accepted`)
 })
 
-test('Keeps quick elections apart, and keeps the last one when the ring and the archive are full @long', async (t) => {
+test('Keeps quick elections apart, and keeps the last one when the ring and the archive are full', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const transfer = async () => {
@@ -156,7 +156,7 @@ test('Keeps quick elections apart, and keeps the last one when the ring and the 
   assert.equal(arrowsOf(last(episodes, 'election').events)[0], start)
 })
 
-test('Samples a watched partition, although other partitions have used up the budget of the brokers @long', async (t) => {
+test('Samples a watched partition, although other partitions have used up the budget of the brokers', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   await cluster.pass(4_000)
@@ -178,7 +178,7 @@ test('Samples a watched partition, although other partitions have used up the bu
   await cluster.refused(watch.next(), 'topic-not-found')
 })
 
-test('Keeps only a sample of a busy partition, and each sampled path is whole @long', async (t) => {
+test('Keeps only a sample of a busy partition, and each sampled path is whole', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   await cluster.pass(4_000)

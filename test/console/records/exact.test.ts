@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
+import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { columnsIn, columnsView } from '../../../console/records/address.ts'
@@ -11,7 +12,6 @@ import { termsOf } from '../../../console/records/values/terms.ts'
 import { revealed, textOfBase64, type Revealing } from '../../../console/ui/exact/signs.ts'
 import { fragmentOf } from '../../../console/ui/links.ts'
 import { recordOf } from './record-of.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const shown = (text: string, options?: Revealing) =>
   revealed(text, options)
@@ -38,7 +38,7 @@ test('a text full of signs becomes few elements, and hides none of them', () => 
   assert.equal(pieces.flatMap(({ text }) => text.match(/U\+202E/g) ?? []).length, 10_000)
 })
 
-test('bytes that are not UTF-8 are shown one by one @long', () => {
+test('bytes that are not UTF-8 are shown one by one', () => {
   assert.equal(shown(textOfBase64(Buffer.from('6fc3bcffc3', 'hex').toString('base64'))), 'oü<\\xFF\\xC3>')
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4 }), (bytes) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import fc from 'fast-check'
 
 import type { Received } from '../../../console/records/tail/messages.ts'
@@ -10,7 +11,6 @@ import { jsonTokens } from '../../../console/records/values/json.ts'
 import { marked } from '../../../console/records/values/marks.ts'
 import { matchesFilter } from '../../../src/base/filter/match.ts'
 import { recordOf } from './record-of.ts'
-import { scaled, test } from '../../support/runner/tiers.ts'
 
 const TEXT = `{"date":"2001/01/12 21:52","delay":75,"origin":"ORD","gate":null,"id":12345678901234567890,"key":"inner",
     "crew":[{"name":"Ada Lovelace","id":1},{"name":"J\\u00fcrgen"}],"a b":1.50}`
@@ -132,14 +132,14 @@ test('a filter finds what is plainly in a record', () => {
   assert.ok(!finds('at<2026-12-25', cases[2]![0]))
 })
 
-test('"Filter by this" finds its record, whatever the name and the value are @scaled', () => {
+test('"Filter by this" finds its record, whatever the name and the value are', () => {
   const awkward = fc.string({ unit: fc.constantFrom(...Array.from('"\'\\*:=<>-,.[]$ \n\u200b\u0301aẞ1😀')) })
   fc.assert(
     fc.property(fc.oneof(awkward, fc.constant('key')), awkward, (name, value) => {
       const record = recordOf(JSON.stringify({ [name]: value }), { key: value })
       return finds(termFor(name, value), record) && finds(termFor(undefined, value), record)
     }),
-    { numRuns: scaled(2_000) },
+    { numRuns: 2_000 },
   )
   assert.ok(!finds(termFor('origin', '*'), RECORD))
   const long = 'a "b" '.repeat(1_000)

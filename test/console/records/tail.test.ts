@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { timePosition } from '../../../console/records/address.ts'
@@ -14,7 +14,6 @@ import { get } from '../../../console/worker/get.ts'
 import { ask } from '../../system/browser/support/sample-data.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { within } from '../../support/eventually.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const VIEW: TailView = {
   first: 0,
@@ -98,7 +97,7 @@ const numbersOf = ({ rows }: Snapshot) => rows.map((row) => Number((row as Recor
 const range = (from: number, count: number, step = 1) =>
   Array.from({ length: count }, (_, index) => from + index * step)
 
-test('the tail of a topic @long', async (t) => {
+test('the tail of a topic', async (t) => {
   const { publicUrl: url } = await startLocalBroker(t, { autoCreateTopics: true })
   const create = (topic: string) =>
     ask(url, `PUT /v1/topics/${topic}`, { partitions: 3, replicationFactor: 1 })

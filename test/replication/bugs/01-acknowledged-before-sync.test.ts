@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { assertStored, cutPower, openFixture } from './fixture.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #7564: writes were acknowledged before they were synced, and a power cut on all nodes lost 14 % of them.
@@ -19,7 +19,7 @@ test('bug 1: a write is not acknowledged until a majority has synced it', async 
   cluster.disk(leader).journal.resume()
 })
 
-test('bug 1: acknowledged records survive a simultaneous power cut on all brokers @long', async (t) => {
+test('bug 1: acknowledged records survive a simultaneous power cut on all brokers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = Array.from({ length: 20 }, (_, place) => `value ${place}`)
@@ -28,7 +28,7 @@ test('bug 1: acknowledged records survive a simultaneous power cut on all broker
   await assertStored(fixture, values)
 })
 
-test('bug 1: acknowledged records survive a power cut at any moment under load @long', async (t) => {
+test('bug 1: acknowledged records survive a power cut at any moment under load', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic } = fixture
   const acknowledged: string[] = []

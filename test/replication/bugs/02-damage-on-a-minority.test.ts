@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { DamagedStoreError } from '../../../src/replication/storage/storage-errors.ts'
 import { flipText, putFlipped, recordsOf } from '../../support/flip.ts'
 import { assertStored, cutPower, electedAmong, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #7549 and #7556: bit flips on a minority destroyed the majority's data. A damaged node could become the
  * leader, and it deleted data that it considered orphaned.
  */
-test('bug 2: a bit flip in an entry on the leader loses no data and is repaired from the followers @long', async (t) => {
+test('bug 2: a bit flip in an entry on the leader loses no data and is repaired from the followers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
@@ -25,7 +25,7 @@ test('bug 2: a bit flip in an entry on the leader loses no data and is repaired 
   await assertStored(fixture, values)
 })
 
-test('bug 2: bit flips in a different entry on every broker lose no data @long', async (t) => {
+test('bug 2: bit flips in a different entry on every broker lose no data', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
@@ -45,7 +45,7 @@ test('bug 2: bit flips in a different entry on every broker lose no data @long',
   await assertStored(fixture, values)
 })
 
-test('bug 2: a broker that may have lost promises does not start, keeps its data, and does not affect the others @long', async (t) => {
+test('bug 2: a broker that may have lost promises does not start, keeps its data, and does not affect the others', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(leader, topic, value))

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { NO_BALLOT } from '../../../src/consensus/paxos/ballot.ts'
 import { slot, storeId } from '../../../src/base/ids.ts'
 import { ballot, LoneReplica } from '../../consensus/paxos/lone-replica.ts'
 import { configurationOf } from '../../consensus/paxos/virtual-cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #2792 and dragonboat #256: a node with a wiped disk voted as if it still had its data. Together with a
  * lagging node it formed a majority without the acknowledged writes. In Synod a vote belongs to a store, so a wiped
  * broker votes again only in a new configuration. The mutant wiped-store-votes in test/sim/core has this bug.
  */
-test('bug 3: a wiped broker and a lagging broker do not form a majority @long', async (t) => {
+test('bug 3: a wiped broker and a lagging broker do not form a majority', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [lagging, other] = followers
@@ -47,7 +47,7 @@ test('bug 3: a replica on a store that is not in the configuration neither promi
   assert.deepEqual(replica.written, [])
 })
 
-test('bug 3: a broker restored from an old backup does not vote, and the others continue without it @long', async (t) => {
+test('bug 3: a broker restored from an old backup does not vote, and the others continue without it', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [old, other] = followers
@@ -82,7 +82,7 @@ test('bug 3: a broker restored from an old backup does not vote, and the others 
   assert.equal(forgetful.isReady && forgetful.node.voteEligibility.reason === undefined, false)
 })
 
-test('bug 3: a cluster restarts normally after all brokers are killed at once @long', async (t) => {
+test('bug 3: a cluster restarts normally after all brokers are killed at once', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   await cluster.finish(cluster.append(leader, topic, 'a'))
@@ -92,7 +92,7 @@ test('bug 3: a cluster restarts normally after all brokers are killed at once @l
   for (const { node } of cluster.brokers) assert.equal(node.voteEligibility.reason, undefined)
 })
 
-test('bug 3: a wiped broker catches up, and votes only in a configuration that names its new store @long', async (t) => {
+test('bug 3: a wiped broker catches up, and votes only in a configuration that names its new store', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [wiped, other] = followers

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import type { TestCluster } from '../../support/cluster.ts'
 import { assertStored, electedAmong, openFixture } from './fixture.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /*
  * LevelDB 1.20 (db_impl.cc): after one failed write, such as ENOSPC, later synced writes were acknowledged but lost at
  * the next start. In Synod, a process stops writing after the first write error.
  */
-test('bug 4: after a write error a broker acknowledges nothing, and a restart recovers all acknowledged records @long', async (t) => {
+test('bug 4: after a write error a broker acknowledges nothing, and a restart recovers all acknowledged records', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   await cluster.finish(cluster.append(leader, topic, 'before'))

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { slot } from '../../../src/base/ids.ts'
 import { ballot, logOf, LoneReplica } from '../../consensus/paxos/lone-replica.ts'
 import { VirtualCluster } from '../../consensus/paxos/virtual-cluster.ts'
 import { pluck } from '../../support/lists.ts'
 import { seeded } from '../../support/random.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const OLD = ballot(1, 1)
 const NEW = ballot(2, 3)
@@ -49,7 +49,7 @@ test('bug 10: a commit index sent with a new log applies to that log', () => {
   assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, texts(replica)], [2, 2, ['b']])
 })
 
-test('bug 10: after each of many elections under load all replicas hold the same log @long', () => {
+test('bug 10: after each of many elections under load all replicas hold the same log', () => {
   const random = seeded(10)
   const cluster = new VirtualCluster({ size: 3, random })
   let valueCount = 0

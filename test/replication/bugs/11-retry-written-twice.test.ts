@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { producer } from '../entries.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /*
  * redpanda #3039, #3038, #5355: an idempotent producer retried after a timeout, and its records were stored twice. This
  * test kills the leader at each step between storing and responding.
  */
-test('bug 11: a retry with the same sequence number is stored once, whenever the leader dies during the first attempt @long', async (t) => {
+test('bug 11: a retry with the same sequence number is stored once, whenever the leader dies during the first attempt', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic } = fixture
   const values: string[] = []
@@ -34,7 +34,7 @@ test('bug 11: a retry with the same sequence number is stored once, whenever the
   }
 })
 
-test('bug 11: deduplication state survives a power cut on all brokers @long', async (t) => {
+test('bug 11: deduplication state survives a power cut on all brokers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const send = (value: string, seq: number) =>

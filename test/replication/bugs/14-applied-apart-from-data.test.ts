@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import { FIRST_CHAIN, chainEntry } from '../../../src/consensus/paxos/entry.ts'
 import { ENTRY_KIND, initialState, type Entry } from '../../../src/consensus/paxos/state.ts'
@@ -11,7 +12,6 @@ import { brokerId, slot } from '../../../src/base/ids.ts'
 import { producer, record } from '../entries.ts'
 import { crashingFiles, type CrashingFiles } from '../storage/crashing-disk.ts'
 import { BROKER, GROUP, STORE, TestHost } from '../storage/samples.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const WINDOW = { dedupWindowMs: 600_000, dedupWindowCount: 1_000 }
 /** Small, so that index batches settle within the script. */
@@ -127,7 +127,7 @@ function hex(bytes: Uint8Array): string {
  * crash in between made replicas diverge. This test crashes at every step of a short script, and loses none, one or all
  * of the unsynced index batches.
  */
-test('bug 14: a crash at any write boundary leads to the same state as no crash @long', async () => {
+test('bug 14: a crash at any write boundary leads to the same state as no crash', async () => {
   const log = scriptedLog()
   const whole = new Replica(memoryDisk())
   await whole.start()

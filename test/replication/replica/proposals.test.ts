@@ -122,3 +122,12 @@ test(`at most ${QUEUE_COUNT_MAX} values wait in one group`, () => {
   assert.deepEqual(answers, [`${QUEUE_COUNT_MAX}: overloaded`])
   assert.equal(proposals.queuedCount, QUEUE_COUNT_MAX)
 })
+
+test('a proposal whose slot a checkpoint has replaced may be stored', () => {
+  const { proposals, answers, add, append } = open()
+  add('a')
+  add('b')
+  append(5, ballot(1))
+  proposals.passedOver(slot(5))
+  assert.deepEqual(answers, ['a: outcome-unknown'])
+})

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { TORN_WAIT_MS } from '../../../src/replication/routing/vote-survey.ts'
 import { raiseDoubt, type Doubt } from '../../../src/replication/storage/notes.ts'
 import { hasReplicas, ids, metadataOf, topicOn } from '../../broker/recovery/scene.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { withTopic } from '../with-topic.ts'
+import type { StoreId } from '../../../src/base/ids.ts'
 
 const isSettled = (cluster: TestCluster) =>
   cluster.until(() => assert.ok(cluster.brokers.every(({ node }) => node.store.doubt === undefined)))
@@ -34,6 +34,8 @@ async function afterPowerCut(t: TestContext, doubts: Readonly<Record<number, Dou
 
 test('a broker with a damaged last write abstains until the broker with the other copy is back', async (t) => {
   const { cluster, topic, continues } = await afterPowerCut(t, { 2: 'damaged' }, true)
+  // A further power cut does not lessen the doubt.
+  await raiseDoubt(cluster.disk(2).notes, 'torn')
   for (const id of [2, 3]) await cluster.open(id)
   await cluster.pass(2 * TORN_WAIT_MS)
   assert.throws(() => cluster.leaderOf(topic))
@@ -139,4 +141,18 @@ test('a silent voter of one partition does not end the doubt of another that is 
   assert.equal(cluster.broker(2).node.store.doubt, 'torn')
   cluster.network.loses = () => false
   await isSettled(cluster)
+})
+
+test('a store that has replaced the other copy cannot end the doubt', async (t) => {
+  const { cluster, topic } = await afterPowerCut(t, { 2: 'damaged' }, true)
+  for (const id of [2, 3]) await cluster.open(id)
+  await cluster.pass(1_000)
+  const paxosOf = (id: number) => cluster.broker(id).node.registry.replica(topic.partitions[0]!.group)!.paxos
+  const { votes } = paxosOf(3)
+  const answers = new Map(
+    ids(1, 3).map((id) => [id, id === 1 ? { ...votes, store: 'new' as StoreId } : votes]),
+  )
+  const moment = { nowMs: cluster.clock.nowMs(), random: 0 }
+  for (let survey = 0; survey < 2; survey++) paxosOf(2).step({ kind: 'surveyed', answers }, moment)
+  assert.ok(!paxosOf(2).isDoubtSettled)
 })

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, type TestContext } from 'node:test'
+import { describe, test, type TestContext } from 'node:test'
 import { callerOf, contextOf } from '../../api/http/support/context.ts'
 import { auditError } from '../../../src/api/service/audit.ts'
 import { ANONYMOUS, type Principal } from '../../../src/services/access/principal.ts'
@@ -8,7 +8,6 @@ import { BY_OPERATOR } from '../../support/operator.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }
 const TOPIC = { partitions: 1, replicationFactor: undefined, config: {} }
@@ -48,14 +47,14 @@ async function start(t: TestContext, options?: ClusterOptions) {
 }
 
 describe('a cluster without keys', () => {
-  test('is closed if a member has an address beyond loopback, and says how to create the first key @long', async (t) => {
+  test('is closed if a member has an address beyond loopback, and says how to create the first key', async (t) => {
     const { identify } = await start(t)
     const { grants, whyClosed } = await identify(1)
     assert.deepEqual(grants, [])
     assert.match(whyClosed ?? '', /synod api-key create ops --grant admin/)
   })
 
-  test('is open with insecure, until its first key and after its last @long', async (t) => {
+  test('is open with insecure, until its first key and after its last', async (t) => {
     const { cluster, identify, createApiKey, revoke } = await start(t, { config: { insecure: true } })
     assert.equal((await identify(2)).isOpen, true)
     const { value } = await createApiKey()
@@ -67,7 +66,7 @@ describe('a cluster without keys', () => {
     assert.equal((await cluster.finish(create())).created, true)
   })
 
-  test('stays closed to other machines after a restart, until the broker has caught up @long', async (t) => {
+  test('stays closed to other machines after a restart, until the broker has caught up', async (t) => {
     const { cluster, identify, restartAlone } = await start(t, {
       config: { insecure: true, publicUrl: 'http://a' },
     })
@@ -78,7 +77,7 @@ describe('a cluster without keys', () => {
 })
 
 describe('a revocation', () => {
-  test('names a broker that is cut off, which then cannot change anything with the key @long', async (t) => {
+  test('names a broker that is cut off, which then cannot change anything with the key', async (t) => {
     const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t)
     const { value, text } = await createApiKey()
     await createApiKey()
@@ -89,7 +88,7 @@ describe('a revocation', () => {
     await cluster.refused(cluster.services(controller).directory.create('orders', TOPIC, by), 'forbidden')
   })
 
-  test('names a broker that has not synced it, because a crash would bring the key back @long', async (t) => {
+  test('names a broker that has not synced it, because a crash would bring the key back', async (t) => {
     const { cluster, follower, createApiKey, revoke } = await start(t)
     const { value } = await createApiKey()
     cluster.disk(follower).journal.pause()
@@ -98,7 +97,7 @@ describe('a revocation', () => {
     cluster.disk(follower).journal.resume()
   })
 
-  test('holds at a broker that restarts alone before it has recorded the revocation as chosen @long', async (t) => {
+  test('holds at a broker that restarts alone before it has recorded the revocation as chosen', async (t) => {
     const { cluster, follower, identify, createApiKey, revoke, restartAlone } = await start(t)
     const { value, text } = await createApiKey()
     await cluster.pass(5_000)
@@ -108,7 +107,7 @@ describe('a revocation', () => {
     await cluster.refused(identify(follower, text), 'no-leader')
   })
 
-  test('holds at a broker whose store has lost it, and that reaches no controller @long', async (t) => {
+  test('holds at a broker whose store has lost it, and that reaches no controller', async (t) => {
     const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t)
     const { value, text } = await createApiKey()
     await cluster.pass(2_000)
@@ -134,7 +133,7 @@ describe('a revocation', () => {
     await cluster.refused(identify(4, text), 'no-leader')
   })
 
-  test('reaches a broker through a checkpoint @long', async (t) => {
+  test('reaches a broker through a checkpoint', async (t) => {
     const options = { config: { overrides: { checkpointEntries: 2 } } }
     const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t, options)
     const revoked = await createApiKey()
@@ -151,7 +150,7 @@ describe('a revocation', () => {
   })
 })
 
-test('a broker that restarts without a majority still accepts the keys that it knows @long', async (t) => {
+test('a broker that restarts without a majority still accepts the keys that it knows', async (t) => {
   const { cluster, follower, identify, createApiKey, restartAlone } = await start(t)
   const { value, text } = await createApiKey()
   await cluster.pass(5_000)
@@ -159,7 +158,7 @@ test('a broker that restarts without a majority still accepts the keys that it k
   assert.equal((await cluster.finish(identify(follower, text))).id, `api-key:${value.id}`)
 })
 
-test('a broker that restarts without a majority does not call a new key revoked @long', async (t) => {
+test('a broker that restarts without a majority does not call a new key revoked', async (t) => {
   const { cluster, follower, identify, createApiKey, restartAlone } = await start(t)
   await createApiKey()
   await cluster.pass(5_000)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { ChangeLog } from '../../../src/services/insight/changes.ts'
 import { PartitionStates } from '../../../src/services/insight/cluster-events.ts'
 import { ClusterView, type ReplicaRow } from '../../../src/services/insight/cluster-view.ts'
@@ -14,7 +14,6 @@ import { openPorts } from '../../api/http/support/test-ports.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 function watch(t: TestContext, cluster: TestCluster, at: number) {
   const stop = new AbortController()
@@ -30,7 +29,7 @@ function watch(t: TestContext, cluster: TestCluster, at: number) {
   return { of, snapshot: () => of('snapshot').at(-1)!, elections: () => pluck(of('leader'), 'leadership') }
 }
 
-test('each election has its reason, and the history outlives the brokers that won @long', async (t) => {
+test('each election has its reason, and the history outlives the brokers that won', async (t) => {
   const cluster = await TestCluster.start(t, { config: { leaderBalance: 'off' } })
   const topic = await cluster.topic()
   const first = cluster.leaderOf(topic)
@@ -72,7 +71,7 @@ test('each election has its reason, and the history outlives the brokers that wo
   assert.equal(feed.snapshot().hasMajority, true)
 })
 
-test('a replica that lags is reported at any broker, and so is an operation @long', async (t) => {
+test('a replica that lags is reported at any broker, and so is an operation', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', { maxLagMs: 1_000 })
   const leader = cluster.leaderOf(topic)
@@ -95,7 +94,7 @@ test('a replica that lags is reported at any broker, and so is an operation @lon
   )
 })
 
-test('a peer with a malformed report counts as one that does not report @long', async (t) => {
+test('a peer with a malformed report counts as one that does not report', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -167,7 +166,7 @@ test('a burst of changes to partitions is bounded, and leaves its cause in the l
   assert.equal(log.add(lag(5), false), false, 'A peer cannot bring a dropped change back.')
 })
 
-test('a client without room gets one piece of a long history, and its feed stops even then @long', async (t) => {
+test('a client without room gets one piece of a long history, and its feed stops even then', async (t) => {
   const counts = { made: 0, ended: 0 }
   const change = { type: 'broker', timeMs: 0, broker: brokerId(1), state: 'dead', cause: 'silent' } as const
   async function* history() {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 import { pluck } from '../../support/lists.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 test('all brokers name the same controller and the same members, with what they carry', async (t) => {
   const cluster = await TestCluster.start(t)
@@ -62,7 +62,7 @@ test('a broker that is left alone names no controller, though its replica still 
   await cluster.until(() => assert.equal(cluster.ports(left).cluster.controller(), undefined))
 })
 
-test('a leader says how far behind the brokers that follow it are @long', async (t) => {
+test('a leader says how far behind the brokers that follow it are', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)

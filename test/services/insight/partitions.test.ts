@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('every broker reports the state that the partition leaders have @long', async (t) => {
+test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 6)
   await cluster.finish(cluster.append(1, topic, ['a', 'b'], { partition: 3 }))
@@ -20,7 +20,7 @@ test('every broker reports the state that the partition leaders have @long', asy
   }
 })
 
-test('a broker without a replica finds the leader while the preferred leader is dead @long', async (t) => {
+test('a broker without a replica finds the leader while the preferred leader is dead', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 4)
   const [{ replicas }] = topic.partitions as [(typeof topic.partitions)[number]]
@@ -31,7 +31,7 @@ test('a broker without a replica finds the leader while the preferred leader is 
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a broker without a replica finds the leader after the previous one lost its replica @long', async (t) => {
+test('a broker without a replica finds the leader after the previous one lost its replica', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 5 })
   const [{ replicas, group }] = topic.partitions as [(typeof topic.partitions)[number]]
   const [asked, other] = cluster.ids.filter((id) => replicas.every((broker) => Number(broker) !== id))
@@ -46,7 +46,7 @@ test('a broker without a replica finds the leader after the previous one lost it
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a leader reports the progress and reachability of each replica @long', async (t) => {
+test('a leader reports the progress and reachability of each replica', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const [follower, dead] = cluster.others(leader) as [number, number]
   await cluster.finish(cluster.append(leader, topic, 'a', { acks: 'all' }))
@@ -61,7 +61,7 @@ test('a leader reports the progress and reachability of each replica @long', asy
   assert.deepEqual([byBroker.get(dead)!.state, byBroker.get(dead)!.inSync], ['unreachable', false])
 })
 
-test('an isolated broker reports its own view and names no unreachable leader @long', async (t) => {
+test('an isolated broker reports its own view and names no unreachable leader', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const follower = cluster.others(leader)[0]!
   cluster.isolate(follower)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import type { HistogramQuery, RatesQuery } from '../../../src/services/insight/port/statistics.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const WHOLE: HistogramQuery = { partition: undefined, fromMs: undefined, toMs: undefined, bucketsMax: 100 }
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0)
@@ -28,7 +28,7 @@ function reader(cluster: TestCluster, topic: Topic) {
   }
 }
 
-test('the history survives the death of the leader, and its catch-up is no spike @long', async (t) => {
+test('the history survives the death of the leader, and its catch-up is no spike', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic()
   const { rates, steps, stats, histogram, append } = reader(cluster, topic)
@@ -83,7 +83,7 @@ test('the history survives the death of the leader, and its catch-up is no spike
   )
 })
 
-test('figures add up over partitions and brokers, and exclude trimmed records @long', async (t) => {
+test('figures add up over partitions and brokers, and exclude trimmed records', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 3)
   const { stats, histogram, append } = reader(cluster, topic)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
 async function expectCheck(cluster: TestCluster, broker: number, expected: string) {
@@ -18,7 +18,7 @@ async function expectCheck(cluster: TestCluster, broker: number, expected: strin
   assert.equal(found, expected)
 }
 
-test('one of three brokers may stop, but not while another one is shutting down or dead @long', async (t) => {
+test('one of three brokers may stop, but not while another one is shutting down or dead', async (t) => {
   const cluster = await TestCluster.start(t, { config: { groupShards: 1 } })
   const topic = await cluster.topic('orders', {}, 3)
   await cluster.finish(
@@ -34,7 +34,7 @@ test('one of three brokers may stop, but not while another one is shutting down 
   await expectCheck(cluster, 1, 'false, unknown, unknown, 3 unknown')
 })
 
-test('a single replica and minInSync make a stop unsafe, and the check predicts which writes fail @long', async (t) => {
+test('a single replica and minInSync make a stop unsafe, and the check predicts which writes fail', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const create = async (name: string, replicationFactor: number, config = {}) =>
     (
@@ -58,7 +58,7 @@ test('a single replica and minInSync make a stop unsafe, and the check predicts 
   await cluster.refused(cluster.append(owner, strict, ['a']), 'not-enough-in-sync')
 })
 
-test('the last broker with disk space may not stop, but one with a full disk may @long', async (t) => {
+test('the last broker with disk space may not stop, but one with a full disk may', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   for (const id of [1, 2]) cluster.broker(id).space = { freeBytes: 1, full: true }
@@ -66,7 +66,7 @@ test('the last broker with disk space may not stop, but one with a full disk may
   await expectCheck(cluster, 2, 'true, no-spare, none, 1 no-spare')
 })
 
-test('a broker that lags behind the metadata calls no stop safe @long', async (t) => {
+test('a broker that lags behind the metadata calls no stop safe', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   // After a restart, broker 1 is not the controller.
@@ -101,7 +101,7 @@ test('a stop check never uses the view that a status has cached', async (t) => {
   assert.equal(asked.mock.callCount(), 2)
 })
 
-test('a check does not wait behind requests for statistics, during which its view would grow old @long', async (t) => {
+test('a check does not wait behind requests for statistics, during which its view would grow old', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const topic = await cluster.topic()
   const ports = cluster.ports(1)

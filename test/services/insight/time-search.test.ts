@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { bucketsOf, edgesOf } from '../../../src/services/insight/histogram.ts'
 import { offsetsAt } from '../../../src/services/insight/time-search.ts'
 import type { BatchLocation } from '../../../src/replication/storage/log-store.ts'
 import { slot } from '../../../src/base/ids.ts'
-import { scaled, test } from '../../support/runner/tiers.ts'
 
 function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number])[], trimmedCount = 0) {
   let [end, timeMs] = [0, 1_000]
@@ -38,7 +38,7 @@ function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number
 
 const spread = (toMs: number) => Array.from({ length: 101 }, (_, index) => Math.round((index * toMs) / 100))
 
-test('the search finds the same offsets as a scan @scaled', async () => {
+test('the search finds the same offsets as a scan', async () => {
   const batch = fc.tuple(fc.constantFrom(1, 1, 3, 500), fc.constantFrom(0, 0, 1, 2, 30, 2_000))
   const batches = fc.array(batch, { maxLength: 400, size: 'max' })
   await fc.assert(
@@ -53,11 +53,11 @@ test('the search finds the same offsets as a scan @scaled', async () => {
         assert.deepEqual(await offsetsAt(log, times), log.scan(times))
       },
     ),
-    { numRuns: scaled(60) },
+    { numRuns: 60 },
   )
 })
 
-test('steady traffic takes about one read per bucket, and quiet periods take none @long', async () => {
+test('steady traffic takes about one read per bucket, and quiet periods take none', async () => {
   const steady = logOf(Array.from({ length: 50_000 }, () => [1, 10]))
   await offsetsAt(steady, spread(steady.lastMs))
   assert.ok(steady.readCount <= 200, `${steady.readCount} reads`)

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 
 import { OwnWritesLog } from '../../../src/services/log/own-writes.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** A cut-off follower that has record 0, and has acknowledged record 1 without learning of its commit. */
 async function behindItsReceipt(t: TestContext) {
@@ -25,26 +24,35 @@ async function behindItsReceipt(t: TestContext) {
     const result = await log.read({ topic, partition: 0, fromOffset, isFollowing, ...bounds })
     return { offsets: result.batches.map(({ baseOffset }) => baseOffset), end: result.highWatermark }
   }
-  return { cluster, topic, log, read }
+  return { cluster, topic, log, read, follower }
 }
 
-test('a follower asks the leader for what it acknowledged, except for a subscription @long', async (t) => {
+test('a follower asks the leader for what it acknowledged, except for a subscription', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   cluster.network.healAll()
   const asked = Promise.all([read(0), read(0, true), log.resolve(topic, 0, { kind: 'latest' })])
   assert.deepEqual(await cluster.finish(asked), [{ offsets: [0, 1], end: 2 }, { offsets: [0], end: 1 }, 2])
 })
 
-test('without a leader it serves what it has, and never claims that this is all @long', async (t) => {
+test('without a leader it serves what it has, and never claims that this is all', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   assert.deepEqual(await cluster.finish(read(0), { withinMs: 20_000 }), { offsets: [0], end: 2 })
   await cluster.refused(read(1), 'replica-behind')
   await cluster.refused(log.resolve(topic, 0, { kind: 'latest' }), 'replica-behind')
 })
 
-test('a trim that it acknowledged holds at once @long', async (t) => {
+test('a trim that it acknowledged holds at once', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   await cluster.finish(log.trim(topic, 0, 1))
   assert.equal(await cluster.finish(log.resolve(topic, 0, { kind: 'earliest' })), 1)
   await cluster.refused(read(0), 'offset-trimmed')
+})
+
+test('a linearizable read still needs a majority, although the follower has its own writes', async (t) => {
+  const { cluster, topic, log, follower } = await behindItsReceipt(t)
+  cluster.network.healAll()
+  await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 2))
+  cluster.isolate(follower)
+  const reading = log.resolve(topic, 0, { kind: 'latest' }, { consistency: 'linearizable' })
+  await assert.rejects(cluster.finish(reading, { withinMs: 60_000 }), { code: /^no-(?:leader|quorum)$/ })
 })

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 
 import { highWatermark, partitionOn, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 /** A follower that lags by more than maxLagSlots and cannot catch up yet. */
 async function late(t: TestContext) {
@@ -53,7 +52,7 @@ test('a read with leader consistency or afterOffset sees a record that the follo
   assert.deepEqual(await cluster.finish(Promise.all(ends)), [1, 2, 2])
 })
 
-test('a leader without a majority serves reads, except those that need a read barrier @long', async (t) => {
+test('a leader without a majority serves reads, except those that need a read barrier', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   cluster.isolate(leader)
@@ -89,7 +88,7 @@ test('without a leader a follower shows a record that was named, if it has it', 
   assert.deepEqual(await cluster.finish(cluster.read(follower, topic, { freshness })), ['a'])
 })
 
-test('a follower beyond MaxLag forwards reads to the leader, and serves them itself if there is none @long', async (t) => {
+test('a follower beyond MaxLag forwards reads to the leader, and serves them itself if there is none', async (t) => {
   const { cluster, topic, follower } = await late(t)
   const { log } = cluster.services(follower)
   const partition = partitionOn(cluster, follower, topic)

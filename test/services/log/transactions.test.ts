@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
 import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import type { KeyIndex } from '../../../src/services/log/keys/key-index.ts'
@@ -18,7 +18,6 @@ import { ABORTED_COUNT } from '../../../src/services/log/records/partition-trans
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import { readAll, textRecord, type ClusterOptions } from '../../support/cluster.ts'
 import { ModelPartition } from './transaction-model.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const ONE = { producerId: 1, serial: 1 }
 const TWO = { producerId: 2, serial: 1 }
@@ -78,7 +77,7 @@ async function open(t: TestContext, config: Partial<TopicConfig> = {}, options: 
   }
 }
 
-test('every way to read agrees with a list of records, also after trims, rounds and restarts @long', async (t) => {
+test('every way to read agrees with a list of records, also after trims, rounds and restarts', async (t) => {
   const scene = await open(t, { keyIndex: true }, ALONE)
   const { cluster, topic, partition } = scene
   const model = new ModelPartition()
@@ -181,7 +180,7 @@ test('every way to read agrees with a list of records, also after trims, rounds 
   }
 })
 
-test('a marker wakes the readers at the high watermark, and a write wakes only those that read uncommitted @long', async (t) => {
+test('a marker wakes the readers at the high watermark, and a write wakes only those that read uncommitted', async (t) => {
   const { cluster, read, write, end, follower, partition } = await open(t)
   const woken: string[] = []
   const waitFor = (name: string, more: Partial<ReadRequest>) =>
@@ -202,7 +201,7 @@ test('a marker wakes the readers at the high watermark, and a write wakes only t
   )
 })
 
-test('a broker that has acknowledged a write shows it after the commit, even if its replica lacks the marker @long', async (t) => {
+test('a broker that has acknowledged a write shows it after the commit, even if its replica lacks the marker', async (t) => {
   const { cluster, topic, read, write, end, log, follower, partition } = await open(t)
   await write('a', ONE)
   const before = await cluster.finish(read())
@@ -218,7 +217,7 @@ test('a broker that has acknowledged a write shows it after the commit, even if 
   assert.deepEqual([offsetsIn(after), latest], [[0], 1])
 })
 
-test('positions end at the high watermark and count only records, but Expected-Offset uses the end of the log @long', async (t) => {
+test('positions end at the high watermark and count only records, but Expected-Offset uses the end of the log', async (t) => {
   const { cluster, topic, write, end, resolve, append, keyed, read, log } = await open(t)
   await write('ab')
   await write('xx', ONE)
@@ -247,7 +246,7 @@ test('a topic can refuse transactions, and then gets no gap from a marker', asyn
   assert.equal(partition().logEnd, 0)
 })
 
-test('a conditional write waits for open transactions, and counts only committed records @long', async (t) => {
+test('a conditional write waits for open transactions, and counts only committed records', async (t) => {
   const { cluster, append, keyed, write, end, partition, latest } = await open(t, { keyIndex: true })
   const putIf = (expected: number) => append(keyed('a'), { conditions: [{ key: 'a', expected }] })
   await write('a')
@@ -321,7 +320,7 @@ test('the leader removes aborted records when there are many', async (t) => {
   )
 })
 
-test('retention waits at an open transaction, and a replica that is reset learns what was aborted @long', async (t) => {
+test('retention waits at an open transaction, and a replica that is reset learns what was aborted', async (t) => {
   const { cluster, topic, write, end, offsets, partition, leader, follower } = await open(t, {
     retentionMs: 3_000,
     maxLagMs: 500,
@@ -345,7 +344,7 @@ test('retention waits at an open transaction, and a replica that is reset learns
   assert.deepEqual(await offsets({ fromOffset: 1 }, absent), [2])
 })
 
-test('a long batch takes one slot, is read in parts from memory and from disk, and can be trimmed anywhere @long', async (t) => {
+test('a long batch takes one slot, is read in parts from memory and from disk, and can be trimmed anywhere', async (t) => {
   const { cluster, topic, append, read, offsets, partition, follower } = await open(t)
   const records = Array.from({ length: 4_500 }, (_, n) => textRecord(String(n)))
   const slots = partition().replica.paxos.lastSlot
@@ -369,7 +368,7 @@ test('a long batch takes one slot, is read in parts from memory and from disk, a
   await cluster.until(() => assert.equal(partition(follower).replica.paxos.logStart.offset, 4_500))
 })
 
-test('any erasure frees the records that a trim inside a batch has hidden @long', async (t) => {
+test('any erasure frees the records that a trim inside a batch has hidden', async (t) => {
   const { cluster, topic, write, erase, offsets, partition } = await open(t, {}, ALONE)
   const { slot: batchSlot } = await write('abc')
   await cluster.finish(cluster.ports(1).topics.trim(topic, 0, 2))

@@ -121,7 +121,7 @@ test('an operator trims inside a batch, and no replica shows a record below it @
   assert.equal((await cluster.finish(cluster.append(1, topic, 'g'))).baseOffset, 6)
 })
 
-test('a manual trim survives a restart @long', async (t) => {
+test('a manual trim survives a restart', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   await cluster.finish(cluster.services(1).log.trim(topic, 0, 2))
@@ -160,7 +160,7 @@ test('a broker that was away for longer than records are kept goes on from a che
   assert.deepEqual([again.duplicate, again.baseOffset], [true, 0])
 })
 
-test('a reader at a trimmed offset gets an error and is never moved silently @long', async (t) => {
+test('a reader at a trimmed offset gets an error and is never moved silently', async (t) => {
   const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(1, topic, ['a', 'b']))
   const leader = cluster.leaderOf(topic)

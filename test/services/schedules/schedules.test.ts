@@ -48,7 +48,7 @@ async function scene(t: TestContext) {
   }
 }
 
-test('after an outage, each record is appended once, and a recurring one makes up for one turn @long', async (t) => {
+test('after an outage, each record is appended once, and a recurring one makes up for one turn', async (t) => {
   const { cluster, put, values, list, node } = await scene(t)
   await put('each minute', { delayMs: 5_000, recurrence: { cron: '* * * * *', timeZone: 'UTC' } })
   await put('once', { delayMs: 10_000 })
@@ -195,7 +195,7 @@ test('a topic without a majority delays no other, and its broker reports it @lon
   assert.deepEqual(await values(lonely), ['a'])
 })
 
-test('while most clocks have jumped, nothing fires by their new setting, and no delay is accepted @long', async (t) => {
+test('while most clocks have jumped, nothing fires by their new setting, and no delay is accepted', async (t) => {
   const { cluster, put, values, list } = await scene(t)
   await put('a', { delayMs: MINUTE_MS })
   for (const id of cluster.others(1)) cluster.wallOffsetMs.set(id, 60 * MINUTE_MS)

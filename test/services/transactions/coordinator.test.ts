@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { createMetrics } from '../../../src/base/observability/metrics.ts'
+import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { notLeader } from '../../../src/replication/errors.ts'
 import type { TestBroker } from '../../support/test-broker.ts'
+import { BY_OPERATOR, CLUSTER_OWNER } from '../../support/operator.ts'
 import { HOLDER, transactionScene } from './scene.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('the topic of transactions is created by the first one, and not by a question @long', async (t) => {
+test('the topic of transactions is created by the first one, and not by a question', async (t) => {
   const { cluster, port, init } = await transactionScene(t)
   const collect = async () => {
     const ids: string[] = []
@@ -21,7 +23,7 @@ test('the topic of transactions is created by the first one, and not by a questi
   assert.deepEqual((await list()).sort(), ids)
 })
 
-test('a new coordinator finishes a commit whose markers were stuck, and its producer waits meanwhile @long', async (t) => {
+test('a new coordinator finishes a commit whose markers were stuck, and its producer waits meanwhile', async (t) => {
   const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
   const producer = await init('a')
   const transaction = await cluster.finish(port().enlist(producer, participants))
@@ -46,7 +48,7 @@ test('a new coordinator finishes a commit whose markers were stuck, and its prod
   assert.deepEqual(await read(1, at), ['a'])
 })
 
-test('a timeout goes on at the next coordinator, and the metrics count it @long', async (t) => {
+test('a timeout goes on at the next coordinator, and the metrics count it', async (t) => {
   const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
   const producer = await init('a', 12_000)
   await write(await cluster.finish(port().enlist(producer, participants)), 'lost')
@@ -88,6 +90,42 @@ test('a transaction ends although one of its topics was deleted', async (t) => {
   await cluster.finish(port().end(producer, { isCommit: true, serial: undefined }))
   assert.deepEqual(await read(), ['a'])
   assert.equal((await cluster.finish(port().describe('a', HOLDER)))?.state, 'committed')
+})
+
+test('a new producer waits until the transaction of its predecessor is aborted everywhere', async (t) => {
+  const { cluster, port, participants, init } = await transactionScene(t, { size: 1 })
+  await cluster.finish(port().enlist(await init('a'), participants))
+  t.mock.method(cluster.broker(1).partition(participants[0]!)!, 'applyMarker', () =>
+    Promise.reject(notLeader(undefined)),
+  )
+  await assert.rejects(init('a'), { code: 'transaction-busy' })
+})
+
+test('a coordinator with stale metadata still commits in a partition that is new to it', async (t) => {
+  const { cluster, port, init, coordinatorOf } = await transactionScene(t)
+  const producers = [await init('a'), await init('b'), await init('c'), await init('d')]
+  const controller = cluster.brokers.find(({ node }) => node.registry.replica(CONTROLLER_GROUP)!.isLeader)!.id
+  const producer = producers.find((each) => coordinatorOf(each) !== controller)!
+  const coordinator = coordinatorOf(producer)
+  cluster.network.loses = (_, to, group) => to === coordinator && group === CONTROLLER_GROUP
+  const spec = { partitions: 1, replicationFactor: 1, replicas: [[controller]], config: {} }
+  const { topic } = await cluster.finish(cluster.ports(controller).topics.create('new', spec, BY_OPERATOR))
+  const transaction = await cluster.finish(port(controller).enlist(producer, [topic.partitions[0]!.group]))
+  await cluster.finish(cluster.append(controller, topic, 'a', { transaction }))
+  await cluster.finish(port(controller).end(producer, { isCommit: true, serial: undefined }))
+  cluster.network.loses = () => false
+  await cluster.pass(5_000)
+  assert.deepEqual(await cluster.finish(cluster.read(controller, topic)), ['a'])
+})
+
+test('the repeated commit of a transaction without a key does not claim that it was aborted', async (t) => {
+  const { cluster, port, participants } = await transactionScene(t, { size: 1 })
+  const request = { idempotency: undefined, participants, owner: CLUSTER_OWNER, holder: HOLDER }
+  const begun = await cluster.finish(port().begin(request))
+  assert.ok('commit' in begun)
+  await cluster.finish(begun.commit(''))
+  await cluster.pass(5_000)
+  await cluster.refused(begun.commit(''), 'outcome-unknown')
 })
 
 async function metricsOf({ composition }: TestBroker): Promise<Map<string, number>> {

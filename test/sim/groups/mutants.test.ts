@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUP_RULES } from '../harness/judge.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import { findCatchingSeed } from '../harness/seed-tests.ts'
+import { findCatchingSeed, inRotation } from '../harness/seed-tests.ts'
 import { GAP_MUTANTS } from './mutants/gap-mutants.ts'
 import { HOST_MUTANTS } from './mutants/host-mutants.ts'
 import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
@@ -17,7 +17,7 @@ test('each guarantee has a mutant', () => {
   )
 })
 
-for (const mutant of MUTANTS)
+for (const mutant of inRotation(MUTANTS))
   test(`${mutant.rule} catches ${mutant.name}: ${mutant.about}`, (t) =>
     findCatchingSeed(t, mutant, {
       seedsMax: 200,

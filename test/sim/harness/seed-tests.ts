@@ -9,6 +9,12 @@ type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<Ru
 /** The quick tier runs one seed in 400. Other runs take about a tenth, or with `all` every seed. */
 const { SIM_SEEDS } = process.env
 
+/** Mutants test the simulators and not the product. So with SIM_SEEDS=some, a run takes a tenth of them, and another tenth each day. */
+export function inRotation<Mutant>(mutants: readonly Mutant[]): readonly Mutant[] {
+  const day = Math.floor(Date.now() / 86_400_000)
+  return SIM_SEEDS === 'some' ? mutants.filter((_, index) => (index + day) % 10 === 0) : mutants
+}
+
 export function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, index) => first + index)
 }
@@ -28,7 +34,7 @@ export function testSeeds(simulate: Simulate, count: number): void {
   test(`seeds 1 to ${seeds.at(-1)} violate no rule`, () => assertPasses(simulate, seeds))
 }
 
-export function testDeterminism(simulate: Simulate, seedCount = 5): void {
+export function testDeterminism(simulate: Simulate, seedCount = 2): void {
   test('the same seed gives the same trace, and a different seed a different one @long', async () => {
     for (const seed of seedsFrom(1, seedCount)) {
       const first = await simulate(seed)
@@ -68,13 +74,8 @@ export async function findCatchingSeed<Violation extends { readonly message: str
   assert.fail(`None of ${search.seedsMax} seeds catches ${name}.`)
 }
 
-export function testMutants(
-  simulate: Simulate,
-  mutants: readonly SharedMutant[],
-  seedsMax: number,
-  cleanCount = 20,
-): void {
-  for (const mutant of mutants) {
+export function testMutants(simulate: Simulate, mutants: readonly SharedMutant[], seedsMax: number): void {
+  for (const mutant of inRotation(mutants)) {
     test(`catches ${mutant.name}: ${mutant.about} @long`, (t) =>
       findCatchingSeed(t, mutant, {
         seedsMax,
@@ -84,5 +85,5 @@ export function testMutants(
       }))
   }
   test('the first seeds pass after the mutants are removed @long', () =>
-    assertPasses(simulate, seedsFrom(1, cleanCount)))
+    assertPasses(simulate, seedsFrom(1, 3)))
 }

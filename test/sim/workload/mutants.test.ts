@@ -1,9 +1,9 @@
 import { test } from 'node:test'
-import { findCatchingSeed } from '../harness/seed-tests.ts'
+import { findCatchingSeed, inRotation } from '../harness/seed-tests.ts'
 import { MUTANTS } from './mutants/mutants.ts'
 import { simulate } from './simulate.ts'
 
-for (const { install, ...withoutBug } of MUTANTS)
+for (const { install, ...withoutBug } of inRotation(MUTANTS))
   test(`catches ${withoutBug.name}: ${withoutBug.about}`, (t) =>
     findCatchingSeed(t, withoutBug, {
       seedsMax: 200,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { tempDir } from '../temp-dir.ts'
 import { checkHistory } from './check-history.ts'
 import { checkHistoryFile, HistoryFile } from './history-file.ts'
 import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
 import { Random } from '../random.ts'
-import { test } from '../runner/tiers.ts'
 
 test('gives the same verdict for a history in a file and in memory', async (t) => {
   const history = MUTATIONS['lost-write']?.(randomHistory(1), new Random(1)) ?? []
@@ -19,7 +19,7 @@ test('gives the same verdict for a history in a file and in memory', async (t) =
 })
 
 /** A quadratic algorithm would take minutes. */
-test('checks 200,000 records that were stored and read @long', () => {
+test('checks 200,000 records that were stored and read', () => {
   const values = Array.from({ length: 200_000 }, (_, index) => `v${index}`)
   const { anomalies } = checkHistory([
     ...values.map((value, offset) => ({

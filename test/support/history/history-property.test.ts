@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import fc from 'fast-check'
 import { Random } from '../random.ts'
 import { checkHistory } from './check-history.ts'
 import { ANOMALIES, type AnomalyName } from './findings.ts'
 import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
-import { test } from '../runner/tiers.ts'
 
 const RUNS = 200
 
-test('finds nothing in random clean histories @long', () => {
+test('finds nothing in random clean histories', () => {
   fc.assert(
     fc.property(fc.integer(), (seed) => {
       const { anomalies } = checkHistory(randomHistory(seed))
@@ -24,7 +24,7 @@ test('has a mutation for every anomaly', () => {
 })
 
 for (const [name, mutate] of Object.entries(MUTATIONS)) {
-  test(`finds ${name} in random histories with that mutation @long`, () => {
+  test(`finds ${name} in random histories with that mutation`, () => {
     let spoiledCount = 0
     fc.assert(
       fc.property(fc.integer(), (seed) => {

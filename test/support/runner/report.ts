@@ -10,12 +10,17 @@ const PROGRESS_MS = process.stdout.isTTY ? 200 : 20_000
 const OUTPUT_LINES_MAX = 40
 /** Gets each failure at once, while the other tests still run. `.ci/run` repeats it before its summary. */
 export const FAILURES_FILE = 'dist/failures.log'
+/** The only tests that `.ci/run` may skip. None guards a promise, and many machines lack what they need. */
+const MAY_BE_SKIPPED = [/^is a script that (?:zsh|fish) can read/, /^a broker on an IPv6 address/]
 
 type Result = Extract<TestEvent, { type: 'test:pass' | 'test:fail' }>
 
-interface Hang {
+interface Ending {
+  readonly cpuMs: number
+  /** The latest test. */
   readonly test: string
-  readonly why: string
+  /** Why the runner has ended the process, if it has. */
+  readonly why: string | undefined
 }
 
 interface Options {
@@ -25,23 +30,22 @@ interface Options {
 
 /** Prints the progress of the tests, a line for each process, and at the end each failure with the output that preceded it. */
 export class Report {
+  /** The names of the tests that have passed or failed. */
+  readonly ranNames: string[] = []
   readonly #options: Options
   readonly #failures: string[] = []
   readonly #progress = setInterval(() => this.#showProgress(), PROGRESS_MS)
   #passedCount = 0
   #skippedCount = 0
   #endedCount = 0
+  #cpuMs = 0
 
   constructor(options: Options) {
     this.#options = options
   }
 
-  /** Reports the events of one process until it has ended. Then `hangOf` says whether the runner has ended it, and in which test. */
-  async follow(
-    name: string,
-    events: AsyncIterable<TestEvent>,
-    hangOf: () => Hang | undefined,
-  ): Promise<void> {
+  /** Reports the events of one process until it has ended. */
+  async follow(name: string, events: AsyncIterable<TestEvent>, endingOf: () => Ending): Promise<void> {
     const startMs = performance.now()
     let [output, testCount, failedCount] = ['', 0, 0]
     for await (const event of events) {
@@ -52,22 +56,27 @@ export class Report {
         if (this.#options.listsEachTest) this.#print(colors.dim(`    ${event.data.message}`))
       } else if (event.type === 'test:fail') {
         const { error } = event.data.details
-        this.#failed(event.data.name, withSourceLines(inspect(error.cause ?? error)), name, output)
+        this.fail(event.data.name, withSourceLines(inspect(error.cause ?? error)), name, output)
         output = ''
+        failedCount++
+      } else if (event.type === 'test:pass' && isUnlistedSkip(event)) {
+        const reason = `CI must run this test, but it was skipped: ${event.data.skip}. Install what it needs.`
+        this.fail(event.data.name, reason, name)
         failedCount++
       } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
         this.#passed(event)
         testCount++
       }
     }
-    const hang = hangOf()
-    if (hang !== undefined) {
-      this.#failed(hang.test, `The runner ended the process of this test, because ${hang.why}.`, name, output)
+    const { cpuMs, test, why } = endingOf()
+    this.#cpuMs += cpuMs
+    if (why !== undefined) {
+      this.fail(test, `The runner ended the process of this test, because ${why}.`, name, output)
       failedCount++
     }
     this.#endedCount++
     const mark = failedCount > 0 ? colors.red('✖') : colors.green('✔')
-    const figures = `${String(testCount).padStart(5)} passed ${secondsSince(startMs).padStart(7)}`
+    const figures = `${String(testCount).padStart(5)} passed ${secondsSince(startMs).padStart(7)} ${seconds(cpuMs).padStart(7)} of CPU`
     const failed = failedCount > 0 ? colors.red(`  ${failedCount} failed`) : ''
     this.#print(`${mark} ${name.padEnd(46)}${colors.dim(figures)}${failed}`)
   }
@@ -75,7 +84,7 @@ export class Report {
   /** Returns whether all tests have passed. */
   end(): boolean {
     for (const failure of this.#failures) this.#print(`\n${failure}`)
-    this.#print(`\n${this.#totals()} in ${secondsSince(0)}.`)
+    this.#print(`\n${this.#totals()} in ${secondsSince(0)}, with ${seconds(this.#cpuMs)} of CPU time.`)
     clearInterval(this.#progress)
     return this.#failures.length === 0
   }
@@ -86,11 +95,13 @@ export class Report {
       return this.#print(colors.yellow(`  Skipped: ${name}${typeof skip === 'string' ? ` (${skip})` : ''}`))
     }
     this.#passedCount++
+    this.ranNames.push(name)
     if (this.#options.listsEachTest)
       this.#print(`  ${name} ${colors.dim(`(${Math.round(details.duration_ms)} ms)`)}`)
   }
 
-  #failed(name: string, reason: string, source: string, output: string): void {
+  fail(name: string, reason: string, source: string, output = ''): void {
+    this.ranNames.push(name)
     const title = `${colors.red(`✖ ${name}`)} (${source})`
     const lines = output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')
     const printed = lines === '' ? '' : `\nIts process had printed:\n${colors.dim(lines)}`
@@ -117,6 +128,12 @@ export class Report {
   }
 }
 
+function isUnlistedSkip({ data: { name, skip } }: Result): boolean {
+  return (
+    skip !== undefined && 'TOOLS_REQUIRED' in process.env && !MAY_BE_SKIPPED.some((each) => each.test(name))
+  )
+}
+
 /** Points stack frames at the TypeScript sources. Only failures pay for this, whereas source maps in the build would slow every test. */
 function withSourceLines(text: string): string {
   const { compilerOptions } = JSON.parse(readFileSync('tsconfig.json', 'utf8'))
@@ -141,5 +158,9 @@ function withSourceLines(text: string): string {
 }
 
 function secondsSince(startMs: number): string {
-  return `${Math.round((performance.now() - startMs) / 1_000)} s`
+  return seconds(performance.now() - startMs)
+}
+
+function seconds(ms: number): string {
+  return `${Math.round(ms / 1_000)} s`
 }

@@ -1,16 +1,22 @@
 // Each test process loads this first. It notes each test before it begins, because the events of `node:test` never leave a process
-// that is stuck in a loop.
+// that is stuck in a loop. It also records the CPU time of each.
 import './async-hooks.ts'
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { beforeEach } from 'node:test'
-import { noteFileOf } from './watchdog.ts'
+import { CPU_FILE, cpuMsWithChildren, noteFileOf } from './watchdog.ts'
 
-const file = noteFileOf(process.ppid, process.argv[1]!)
-let count = 0
+const entry = process.argv[1]!
+const file = noteFileOf(process.ppid, entry)
+let running = { name: 'the start of Node', cpuMs: 0 }
 
 function note(name: string): void {
-  writeFileSync(file, `${process.pid} ${count++} ${name}`)
+  const cpuMs = Math.round(cpuMsWithChildren())
+  appendFileSync(CPU_FILE, `${cpuMs - running.cpuMs}\t${basename(entry, '.js')}\t${running.name}\n`)
+  running = { name, cpuMs }
+  writeFileSync(file, `${process.pid} ${cpuMs} ${name}`)
 }
 
 note('the loading of the files')
 beforeEach(({ name }) => note(name))
+process.on('exit', () => note(running.name))

@@ -1,4 +1,4 @@
-// Divides the tests of one file between `npm test` and `npm test -- --long`. A run that names its files has no tier, and runs all
+// Divides the tests of one file between `npm test` and `npm test -- --long`. A run that names its files and no tier runs all
 // of their tests in full. See docs/internals/testing.md#the-tiers.
 import { test as nodeTest, type TestContext, type TestOptions } from 'node:test'
 

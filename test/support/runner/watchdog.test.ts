@@ -25,5 +25,7 @@ test('a test that waits goes on, and one in a loop is ended and named @long', { 
   })
   t.after(() => child.kill('SIGKILL'))
   await once(child, 'exit')
-  assert.deepEqual(end(), { test: 'loops', isKilled: true })
+  const { cpuMs, ...ending } = end()
+  assert.ok(cpuMs > 0)
+  assert.deepEqual(ending, { test: 'loops', isKilled: true })
 })

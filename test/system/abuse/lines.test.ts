@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { within } from '../../support/eventually.ts'
-import { bearer, startSecured } from '../access/secured-cluster.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { bearer, secured } from '../access/secured-cluster.ts'
 import { call } from '../api.ts'
 import { assertUnharmed } from './support.ts'
 
@@ -21,7 +22,7 @@ const FLOODS = {
 }
 
 test('lines that are expensive to unpack', async (t) => {
-  const cluster = await startSecured(t, { brokers: 1 })
+  const cluster = await secured(t, () => startDev(t, { brokers: 1 }))
   const before = cluster.brokers()
   const { url } = cluster.broker('1')
   await cluster.as(cluster.admin.key, 'PUT /v1/topics/logs')

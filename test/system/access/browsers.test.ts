@@ -20,7 +20,7 @@ async function headOf(url: string, headers: Record<string, string> = {}): Promis
 
 test('tickets and logins', async (t) => {
   const cluster = await startSecured(t, {
-    args: ['--allowed-origins', `${SHOP},${OTHER}`, '--any-origin-topics', 'news'],
+    flags: { allowedOrigins: `loopback,${SHOP},${OTHER}`, anyOriginTopics: 'news' },
   })
   const { admin, as } = cluster
   const urls = ['1', '2', '3'].map((id) => cluster.broker(id).url)

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { startLocalBroker } from '../../support/local-broker.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import {
   openHttp,
   openSession,
@@ -10,12 +15,35 @@ import {
   type Connection,
 } from './open-connections.ts'
 import { bearer, startSecured, type SecuredCluster } from './secured-cluster.ts'
+import { replaceFile } from '../../support/tls/certificates.ts'
+import { call, createTopic, produce } from '../api.ts'
 
 const GRANTS = ['read:*', 'produce:*', 'join:*']
 
-test('long requests on a cluster with keys', { concurrency: true }, async (t) => {
+test('long requests on a cluster with keys', { concurrency: 4 }, async (t) => {
   const cluster = await startSecured(t)
   await Promise.all(Object.entries(CASES).map(([name, run]) => t.test(name, (each) => run(each, cluster))))
+})
+
+test('a stream ends when the cluster secret that has signed its token is removed', async (t) => {
+  const clusterSecretFile = join(tempDir(t), 'secret')
+  replaceFile(clusterSecretFile, randomBytes(32).toString('hex'))
+  const { publicUrl, ports } = await startLocalBroker(t, { clusterSecretFile })
+  await createTopic(publicUrl, 't', { partitions: 1 })
+  await produce(publicUrl, 't', 'first')
+  const { text } = await ports.access.createApiKey(
+    { name: 'ops', grants: ['admin'], limits: {} },
+    BY_OPERATOR,
+  )
+  const { body } = await call(publicUrl, '/v1/tokens', { method: 'POST', headers: bearer(text) })
+  const stream = openHttp(
+    t,
+    `GET ${publicUrl}/v1/topics/t/stream?from=earliest`,
+    bearer(String(body['token'])),
+  )
+  await receives(stream, 'first')
+  replaceFile(clusterSecretFile, randomBytes(32).toString('hex'))
+  await receives(stream, 'token-expired')
 })
 
 const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise<void>> = {
@@ -187,7 +215,6 @@ async function openEveryKind(t: TestContext, cluster: SecuredCluster, topic: str
     openHttp(t, `GET ${at('2', path)}/partitions/0/records?from=1&wait=30s`, headers),
     openHttp(t, `POST ${at('3', path)}/groups/poll/fetch?mode=queue&from=1&wait=30s`, headers),
   ]
-  const slowProduce = openHttp(t, `POST ${at('2', path)}/records`, { ...headers, 'content-length': '10' })
   // The ingest has a topic of its own, so that its first line does not end the polls.
   await asAdmin(cluster, `PUT ${path}-in`, { partitions: 1 })
   const ingest = openHttp(t, `POST ${at('3', path)}-in/ingest`, headers)
@@ -204,6 +231,9 @@ async function openEveryKind(t: TestContext, cluster: SecuredCluster, topic: str
   ingest.send('{"value":1}\n')
   await receives(ingest, 'offset')
   await eventually(() => asAdmin(cluster, `GET ${path}/groups/poll`), { timeoutMs: 20_000 })
+  // It comes last, because a body may take only a few seconds. The broker has read its head once it has answered the next request.
+  const slowProduce = openHttp(t, `POST ${at('2', path)}/records`, { ...headers, 'content-length': '10' })
+  await call(at('2', ''), '/livez')
   const responses: Connection[] = [...polls, ...streams, ingest]
   const all = [...responses, ...simple, ...sessions]
   return {

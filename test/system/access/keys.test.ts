@@ -198,12 +198,13 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     'a broker that was down during a revocation is named, and rejects the key when it returns',
     async () => {
       const { id, key } = await createApiKey(['read:news'])
-      cluster.kill('3')
-      // The killed broker may have been the controller.
+      const restart = await cluster.stopBroker('3')
+      // The stopped broker may have been the controller.
       await eventually(async () =>
         assert.equal((await as(admin, 'GET /v1/topics/news?consistency=linearizable')).status, 200),
       )
       assert.deepEqual((await as(admin, `DELETE /v1/api-keys/${id}`)).body['brokersBehind'], ['3'])
+      await restart()
       const first = await within(30_000, async () => {
         const answer = await as(key, 'GET /v1/whoami', { broker: '3' })
         assert.notEqual(answer.status, 503)

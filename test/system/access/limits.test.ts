@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openHttp, openSession, openSocket, receives, subscribeFrame } from './open-connections.ts'
-import { bearer, startSecured } from './secured-cluster.ts'
+import { bearer, secured } from './secured-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startDev } from '../../support/dev-cluster.ts'
 import type { Answer } from '../api.ts'
 
 /** With a limit of one byte per second, one such record uses a bucket up for the rest of the test. */
@@ -15,7 +16,7 @@ function assertLimited({ status, body, headers }: Answer, limit: string): void {
 }
 
 test('limits in a cluster of three brokers', async (t) => {
-  const cluster = await startSecured(t)
+  const cluster = await secured(t, () => startDev(t))
   const { as } = cluster
   const admin = cluster.admin.key
   const { url } = cluster.broker('1')

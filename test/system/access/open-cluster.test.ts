@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { generateKey } from '../../../src/services/access/keys.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { call } from '../api.ts'
 
 test('a local cluster without keys', async (t) => {
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   const list = (headers: Record<string, string>) => call(url, '/v1/topics', { headers })
 
   await t.test('is open to its own machine, also through a local proxy with its own login', async () => {

@@ -6,8 +6,11 @@ import { KEY_TEXT } from '../../../src/services/access/keys.ts'
 import { TICKET_TEXT } from '../../../src/services/access/tickets.ts'
 import { TOKEN_TEXT } from '../../../src/services/access/tokens.ts'
 import { checkAgainstDocument } from '../../api/http/support/document-check.ts'
-import { startDev, type DevCluster, type DevOptions } from '../../support/dev-cluster.ts'
+import type { ClusterAddresses } from '../../support/dev-cluster.ts'
+import { startLocalDev, type LocalDevOptions } from '../../support/local-broker.ts'
+import { tempDir } from '../../support/temp-dir.ts'
 import { call, type Answer } from '../api.ts'
+import { TestCertificates } from '../../support/tls/certificates.ts'
 
 export interface TestKey {
   readonly id: string
@@ -21,7 +24,7 @@ export interface RequestOptions {
 }
 
 /** Real brokers with a first key. */
-export interface SecuredCluster extends DevCluster {
+export interface SecuredCluster extends ClusterAddresses {
   readonly admin: TestKey
   /** Sends `GET /v1/topics`, or similar, to broker 1 by default, and checks the response against the API document. */
   as(credential: string | undefined, request: string, options?: RequestOptions): Promise<Answer>
@@ -38,11 +41,19 @@ export function devSecret(folder: string): Buffer {
   return Buffer.from(file.clusterSecret, 'hex')
 }
 
-/** After the test, it searches the brokers' logs for credentials. */
-export async function startSecured(t: TestContext, options: DevOptions = {}): Promise<SecuredCluster> {
+/** Brokers in this process. */
+export function startSecured(t: TestContext, options?: LocalDevOptions) {
+  return secured(t, () => startLocalDev(t, options))
+}
+
+/** Starts a cluster, and creates its first key. After the test, it searches the brokers' logs for credentials. */
+export async function secured<Cluster extends ClusterAddresses>(
+  t: TestContext,
+  start: () => Promise<Cluster>,
+): Promise<Cluster & SecuredCluster> {
   const started: { folder?: string } = {}
   t.after(() => started.folder === undefined || assertNoSecretsLogged(started.folder))
-  const cluster = await startDev(t, options)
+  const cluster = await start()
   started.folder = cluster.folder
   const as: SecuredCluster['as'] = async (credential, request, { body, broker = '1', headers } = {}) => {
     const [method = '', path = ''] = request.split(' ')
@@ -66,7 +77,8 @@ export async function startSecured(t: TestContext, options: DevOptions = {}): Pr
     ...cluster,
     admin,
     as,
-    createApiKey: (grants, more) => create(admin.key, { name: 'app', grants, ...more }),
+    createApiKey: (grants: readonly string[], more?: object) =>
+      create(admin.key, { name: 'app', grants, ...more }),
   }
 }
 
@@ -76,4 +88,19 @@ function assertNoSecretsLogged(folder: string): void {
     for (const secret of [KEY_TEXT, TOKEN_TEXT, TICKET_TEXT])
       assert.doesNotMatch(log, secret, `${name} contains a secret.`)
   }
+}
+
+/** One broker in this process, whose public port has TLS and accepts client certificates. */
+export async function startWithCertificates(t: TestContext, allowedOrigins: string) {
+  const { authority, caFile, certFile, keyFile } = await TestCertificates.create(tempDir(t))
+  const tls = {
+    'public.tls.certFile': certFile,
+    'public.tls.keyFile': keyFile,
+    'public.tls.clientCaFile': caFile,
+  }
+  const cluster = await startLocalDev(t, {
+    brokers: 1,
+    flags: { ...tls, allowedOrigins, autoCreateTopics: false },
+  })
+  return { url: cluster.broker('1').url, authority, secret: devSecret(cluster.folder) }
 }

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { bearer } from '../access/secured-cluster.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import {
   accessibilityFindings,
   DESKTOP,
@@ -16,7 +16,7 @@ import { ask } from './support/sample-data.ts'
 
 test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   await ask(url, 'PUT /v1/topics/orders', {})
   await ask(url, 'POST /v1/topics/orders/records', { item: 'teapot' })
   const page = await openPage(t, browser, `${url}/console/access`)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { accessibilityFindings, openPage, PHONE, startBrowser, WITH_BROWSER } from './support/browser.ts'
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
@@ -9,7 +9,7 @@ const outcome = (page: Page, text: string) => page.locator('.outcome', { hasText
 
 test('the documentation in a browser', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   const page = await openPage(t, browser, `${url}/docs`)
   const navigation = (of: Page) =>
     of.locator('.top nav a').evaluateAll((links) => links.map((link) => (link as unknown as URL).href))

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 import { decodeBinary, encodeBinary } from '../../api/http/ws/binary-frames.ts'
-import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { accessibilityFindings, openPage, PHONE, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { produceOrders } from './support/orders.ts'
 import { ask } from './support/sample-data.ts'
@@ -42,7 +42,7 @@ async function stored(url: string, topic: string, offset: number) {
 
 test('finding a record', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   for (const topic of ['orders', 'odd', 'copies'])
     await ask(url, `PUT /v1/topics/${topic}`, { replicationFactor: 1 })
   await produceOrders(url, 'orders', 5_200)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { startDev } from '../../support/dev-cluster.ts'
 import { upTo } from '../../support/lists.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
@@ -10,7 +10,7 @@ const GROUP = '/v1/topics/emails/groups/mailer'
 
 test('why is this job stuck?', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   await ask(url, 'PUT /v1/topics/emails', {})
   const body = `{"records":[${upTo(30)
     .map((index) => `{"key":"user-${index}","value":{"id":90071992547409${index + 10}1}}`)

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bearer, startSecured } from '../access/secured-cluster.ts'
+import { bearer, secured } from '../access/secured-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startDev } from '../../support/dev-cluster.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 test('a cluster with keys', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const cluster = await startSecured(t)
+  const cluster = await secured(t, () => startDev(t))
   const { url } = cluster.broker('2')
   const asAdmin = bearer(cluster.admin.key)
   await Promise.all(['flights', 'salaries'].map((name) => ask(url, `PUT /v1/topics/${name}`, {}, asAdmin)))

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import type { Locator, Page } from 'playwright-core'
-import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import {
   accessibilityFindings,
   DESKTOP,
@@ -28,7 +28,7 @@ const untilText = (locator: Locator, pattern: RegExp) =>
 
 test('the records of a topic', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   await Promise.all([
     ask(url, 'PUT /v1/topics/flights', { partitions: 3 }),
     ask(url, 'PUT /v1/topics/odd', {}),
@@ -143,7 +143,7 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
   await t.test('hostile, binary and large values are shown safely', async () => {
     await page.goto(`${url}/console/topics/odd`)
     await page.getByText('No records yet').waitFor()
-    const image = readFileSync('node_modules/vega-datasets/data/gimp.png')
+    const image = await page.screenshot({ clip: { x: 0, y: 0, width: 100, height: 100 } })
     const large = `${'a line of text\n'.repeat(70_000).slice(0, 2 ** 20 - 7)}the end`
     const values = [
       [HOSTILE, 'text/html'],

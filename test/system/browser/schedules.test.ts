@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { bearer } from '../access/secured-cluster.ts'
 import { findingsInBothLooks, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
@@ -13,7 +13,7 @@ const WEEKLY =
 
 test('records for later', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   await ask(url, `PUT ${TOPIC}`, { partitions: 2 })
   await ask(url, `PUT ${TOPIC}/groups/mailer`, { mode: 'queue' })
   const page = await openPage(t, browser, `${url}/console/topics/mails#tab=schedules`)

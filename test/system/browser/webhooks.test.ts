@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isSignedBy, startReceiver } from '../../services/webhooks/receiver.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { findingsInBothLooks, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
@@ -10,7 +10,7 @@ const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736'
 
 test('webhooks, traces and restores', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   const receiver = await startReceiver(t)
   await ask(url, `PUT ${TOPIC}`, {})
   const page = await openPage(t, browser, `${url}/console/topics/orders#tab=webhooks`)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import {
   accessibilityFindings,
   collectFaults,
@@ -14,7 +14,7 @@ import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   await ask(url, 'PUT /v1/topics/flights', { partitions: 1 })
   await produceFlights(url, flights().slice(0, 1_000))
   const page = await openPage(t, browser, `${url}/console/topics/flights#tab=settings`)

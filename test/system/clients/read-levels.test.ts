@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { startDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { call, json, produce } from '../api.ts'
 
 interface Page {
@@ -13,7 +13,7 @@ interface Page {
 }
 
 test('Consistent reads see the latest write on every broker, and cursors work on all of them', async (t) => {
-  const cluster = await startDev(t, { brokers: 3 })
+  const cluster = await startLocalDev(t, { brokers: 3 })
   const urls = cluster.brokers().map((broker) => broker.url)
   await eventually(async () =>
     assert.equal(
@@ -55,7 +55,7 @@ test('Consistent reads see the latest write on every broker, and cursors work on
 })
 
 test('Every kind of read includes what the same broker has just acknowledged', async (t) => {
-  const urls = (await startDev(t)).brokers().map((broker) => broker.url)
+  const urls = (await startLocalDev(t)).brokers().map((broker) => broker.url)
   const reads: ((offset: number) => [path: string, expected: string])[] = [
     (offset) => [`partitions/0/records?from=${offset}`, `"v${offset}"`],
     (offset) => ['records?limit=1000', `"v${offset}"`],

@@ -4,10 +4,11 @@ import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 import type { ClusterEventJson } from '../../../src/api/http/feeds/cluster-feed.ts'
 import { EVENT_SCHEMAS } from '../../../src/api/http/feeds/feeds.ts'
-import { bearer, startSecured } from '../access/secured-cluster.ts'
+import { bearer, secured } from '../access/secured-cluster.ts'
 import { SessionClient } from '../../api/http/ws/session-client.ts'
 import { within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
+import { startDev } from '../../support/dev-cluster.ts'
 
 type EventOf<Type> = Extract<ClusterEventJson, { type: Type }>
 
@@ -53,7 +54,7 @@ async function openWatch(t: TestContext, url: string, key: string) {
 }
 
 test('the feed of a real cluster', async (t) => {
-  const cluster = await startSecured(t)
+  const cluster = await secured(t, () => startDev(t))
   const { key } = cluster.admin
   const urls = pluck(cluster.brokers(), 'url')
   const address = (id: number, query = '') => `${urls[id - 1]}/v1/cluster/events${query}`

@@ -5,7 +5,7 @@ import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { filesWith, marker } from '../../support/files-with.ts'
 import { awaitEvent } from '../access/audit/read-audit.ts'
-import { bearer, startSecured } from '../access/secured-cluster.ts'
+import { bearer, secured } from '../access/secured-cluster.ts'
 import { call, createTopic, json, produce } from '../api.ts'
 
 const PARTITIONS = [0, 1, 2]
@@ -25,7 +25,7 @@ async function recordsAt(url: string, key: string): Promise<unknown[]> {
 // The second test only waits, for most of its time.
 describe('erasing', { concurrency: true }, () => {
   test('an erasure outlives its controller, waits for that broker, and leaves neither key nor value in any file', async (t) => {
-    const cluster = await startSecured(t, { args: ['--no-restart'] })
+    const cluster = await secured(t, () => startDev(t, { args: ['--no-restart'] }))
     const { admin, folder } = cluster
     const [key, value] = [marker(), marker()]
     await cluster.as(admin.key, 'PUT /v1/topics/orders', { body: { partitions: PARTITIONS.length } })

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import { startDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { call, createTopic, produce, topicOf } from '../api.ts'
 
 test('Answers every call on every broker, also on those that hold no replica', async (t) => {
-  const cluster = await startDev(t, { brokers: 5 })
+  const cluster = await startLocalDev(t, { brokers: 5 })
   const urls = cluster.brokers().map((broker) => broker.url)
   await createTopic(urls[0]!, 'orders', { partitions: 1, replicationFactor: 3 })
   const counts = urls.map((url) => subscribe(t, url))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { busiestLeader, call, json, produce } from '../api.ts'
 
 const TOPIC = 'staged'
@@ -22,7 +22,7 @@ async function stagesAt(url: string): Promise<Record<string, { count: number; se
 }
 
 test('/metrics reports stage latencies on the leader and on the forwarding broker', async (t) => {
-  const cluster = await startDev(t)
+  const cluster = await startLocalDev(t)
   const [first] = cluster.brokers()
   await call(first!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: 1 }))
   const leader = cluster.broker(await busiestLeader(first!.url, TOPIC))

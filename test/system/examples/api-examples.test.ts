@@ -7,9 +7,9 @@ import { operationsOf, type ApiDocument, type Operation } from '../../../console
 import { clusterSecretToken } from '../../../src/services/access/tokens.ts'
 import { wholeDocument } from '../../api/http/support/document-check.ts'
 import { bearer, devSecret } from '../access/secured-cluster.ts'
-import { startDev } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { call, json } from '../api.ts'
 
 const operations = operationsOf(wholeDocument() as ApiDocument)
@@ -104,7 +104,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
 
 test('the documented example of every operation works', async (t) => {
   // One more than a topic has replicas, so that the broker of the examples can be spared.
-  const { broker, folder } = await startDev(t, { brokers: 4 })
+  const { broker, folder } = await startLocalDev(t, { brokers: 4 })
   const { url } = broker('4')
   let key: Known['key']
   let operation = 'op1'
@@ -155,7 +155,7 @@ test('the documented frame examples work', async (t) => {
   const { messages } = parse(readFileSync('openapi/asyncapi.yaml', 'utf8')).components as {
     messages: Record<string, { readonly examples?: readonly { payload: object }[] }>
   }
-  const { brokers } = await startDev(t)
+  const { brokers } = await startLocalDev(t)
   const { url } = brokers()[0]!
   const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'synod.v1.json')
   const frames: { type: string; id?: string }[] = []

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { startDev } from '../../support/dev-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { startBrowser, WITH_BROWSER } from '../browser/support/browser.ts'
 
 test(
@@ -11,7 +11,7 @@ test(
   WITH_BROWSER,
   async (t) => {
     const browser = await startBrowser(t)
-    const { port } = new URL((await startDev(t)).broker('1').url)
+    const { port } = new URL((await startLocalDev(t)).broker('1').url)
     const file = join(tempDir(t), 'live.html')
     writeFileSync(file, readFileSync('examples/live.html', 'utf8').replaceAll(':8080', `:${port}`))
     const tabs = [await browser.newPage(), await browser.newPage()]

@@ -11,9 +11,9 @@ import { readApi } from '../../../console/docs/render/api.ts'
 import { base64Of, given, urlOf, type Call } from '../../../console/snippets/call.ts'
 import { curlOf } from '../../../console/snippets/curl.ts'
 import { produceSnippet, type Language } from '../../../console/snippets/languages.ts'
-import { startDev } from '../../support/dev-cluster.ts'
 import { startHttpServer } from '../../support/http-server.ts'
 import { tempDir } from '../../support/temp-dir.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { commandFor, TESTED_LANGUAGES } from './examples.ts'
 
 const KEY = 'the-key'
@@ -105,7 +105,7 @@ async function storedBy({ baseUrl, params, headers }: Call): Promise<object> {
 }
 
 test('a snippet stores the same record as a request with exactly these bytes', async (t) => {
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { url } = (await startLocalDev(t, { brokers: 1 })).broker('1')
   const wanted = await Promise.all(
     RECORDS.map(async (record, index) => {
       const call = produceCall(url, `wanted-${index}`, record)

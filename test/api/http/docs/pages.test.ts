@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { request, type IncomingMessage } from 'node:http'
 import { text as textOf } from 'node:stream/consumers'
-import { describe } from 'node:test'
+import { describe, test } from 'node:test'
 
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const PAGES = [
   '/',
@@ -24,7 +23,7 @@ async function textAt(url: string, headers: Record<string, string>): Promise<str
 }
 
 describe('documentation pages', () => {
-  test('exist as HTML, Markdown and JSON @long', async (t) => {
+  test('exist as HTML, Markdown and JSON', async (t) => {
     const { api } = await openGateway(t, { console: 'off' })
     for (const page of PAGES)
       for (const type of ['text/html', 'text/markdown', 'application/json']) {
@@ -37,7 +36,7 @@ describe('documentation pages', () => {
       }
   })
 
-  test('lead a browser from / to the console, but not curl @long', async (t) => {
+  test('lead a browser from / to the console, but not curl', async (t) => {
     const { api } = await openGateway(t)
     await api.get('/').accept('html').expect(302).expect('Location', './console/')
     await api
@@ -46,7 +45,7 @@ describe('documentation pages', () => {
       .expect('Content-Type', /markdown/)
   })
 
-  test('run only the broker’s own scripts and styles, and may connect to any host @long', async (t) => {
+  test('run only the broker’s own scripts and styles, and may connect to any host', async (t) => {
     const { api } = await openGateway(t)
     for (const page of ['/docs', '/docs/tour', '/docs/api/getTopic', '/problems/no-leader']) {
       const { headers, text } = await api.get(page).accept('html').expect('X-Content-Type-Options', 'nosniff')
@@ -76,7 +75,7 @@ describe('documentation pages', () => {
     assert.notEqual(await etagOf('text/html'), await etagOf('text/markdown'))
   })
 
-  test('suggest a similar code, and reject unsupported requests @long', async (t) => {
+  test('suggest a similar code, and reject unsupported requests', async (t) => {
     const { api, call, refused } = await openGateway(t)
     const { hint } = await refused('not-found', 'GET', '/problems/no-leder')
     assert.equal(hint, 'Did you mean /problems/no-leader?')
@@ -92,7 +91,7 @@ describe('documentation pages', () => {
     assert.ok(Number(head.headers.get('content-length')) > 10_000)
   })
 
-  test('start with commands that work against this broker @long', async (t) => {
+  test('start with commands that work against this broker', async (t) => {
     const { url } = await openGateway(t, { autoCreateTopics: false })
     const { host } = new URL(url)
     const text = await (await fetch(url)).text()
@@ -105,7 +104,7 @@ describe('documentation pages', () => {
     for (const path of addresses) assert.equal((await fetch(url + path)).status, 200, path)
   })
 
-  test('show calls with a key once the cluster asks for one, except where none is needed @long', async (t) => {
+  test('show calls with a key once the cluster asks for one, except where none is needed', async (t) => {
     const { api } = await openGateway(t)
     const sendsKey = async (id: string) => (await api.get(`/docs/api/${id}`)).text.includes('$SYNOD_API_KEY')
     assert.equal(await sendsKey('getTopic'), false)
@@ -116,7 +115,7 @@ describe('documentation pages', () => {
     assert.deepEqual([await sendsKey('getTopic'), await sendsKey('logout')], [true, false])
   })
 
-  test('and hints repeat the Host header only if it is a host with an optional port @long', async (t) => {
+  test('and hints repeat the Host header only if it is a host with an optional port', async (t) => {
     const { url, ports } = await openGateway(t)
     const { publicUrl } = ports.cluster.brokers()[0]!
     const wellFormed = ['my_broker-1', 'localhost:81', '10.0.0.1:8080', '[::1]', '[::FFFF:10.0.0.1]:80']
@@ -130,7 +129,7 @@ describe('documentation pages', () => {
       }
   })
 
-  test('escape the address @long', async (t) => {
+  test('escape the address', async (t) => {
     const { url, ports } = await openGateway(t)
     const publicUrl = `https://a/"><b>$&{served}\\`
     const brokers = ports.cluster.brokers().map((broker) => ({ ...broker, publicUrl }))

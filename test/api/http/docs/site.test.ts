@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
+import { test } from 'node:test'
 
 import { rankDocs, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
@@ -8,7 +9,6 @@ import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi
 import { VERSION } from '../../../../src/base/version.ts'
 import { manualFiles } from '../../../docs/manual-files.ts'
 import { openGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const PAGE_BYTES_MAX = 150_000
 const WITH_PROGRAMS = /^(?:produce(?:Record|Batch)|ingest|subscribe|openSession|fetch)/
@@ -20,7 +20,7 @@ function textOf(html: string): string {
     .replaceAll(/&(lt|gt|quot|#39|amp);/g, (_, name: keyof typeof entities) => entities[name])
 }
 
-test('the documentation @long', async (t) => {
+test('the documentation', async (t) => {
   const { url } = await openGateway(t)
   const get = (path: string, accept = 'text/html') => fetch(url + path, { headers: { accept } })
   const linksOf = (html: string) =>

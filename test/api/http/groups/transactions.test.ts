@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { createSynodClient } from 'synod-client'
@@ -10,9 +10,8 @@ import { pluck, upTo } from '../../../support/lists.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 import { failWith, gate, openPorts, WatchedLog } from '../support/test-ports.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
-test('POST /v1/transactions @long', async (suite) => {
+test('POST /v1/transactions', async (suite) => {
   const shared = await openPorts(suite)
   let count = 0
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import { fields, problem, rawConnection } from '../support/open-gateway.ts'
 import { QUEUE, startGroupBroker } from './group-broker.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
-test('HTTP workers @long', async (t) => {
+test('HTTP workers', async (t) => {
   const { api, scene, url, broker } = await startGroupBroker(t)
 
   await t.test(

@@ -59,7 +59,7 @@ test('records without a key share a partition, and a keyed record among them is 
   assert.equal(ports.log.appends[0]?.records.length, 2)
 })
 
-test('if some partitions fail, the response is partial-append with a receipt or a problem for each record @long', async (t) => {
+test('if some partitions fail, the response is partial-append with a receipt or a problem for each record', async (t) => {
   const { call, ports } = await openWithTopic(t, { partitions: 3 })
   ports.log.beforeAppend = ({ partition }) => {
     if (partition === 1) throw new SynodError('no-leader', 'Partition 1 has no leader.')

@@ -74,7 +74,7 @@ const CHANGES: Readonly<Record<string, readonly [Partial<TopicConfig>, readonly 
   'transactions-disabled': [{ transactions: false }, ['a schedule', 'a transaction']],
 }
 
-test('the retry of a stored write gets its receipt, although the topic now refuses new ones @long', async (t) => {
+test('the retry of a stored write gets its receipt, although the topic now refuses new ones', async (t) => {
   const opened = await openGateway(t)
   const { topics } = opened.ports
   const send = (name: string, topic: string, id: string) => {

@@ -50,7 +50,7 @@ test('a cluster that never schedules has no topic for it @long', async (t) => {
   assert.equal(ports.topics.known('_synod.schedules'), undefined)
 })
 
-test('schedules @long', async (suite) => {
+test('schedules', async (suite) => {
   const ports = await openPorts(suite)
 
   await suite.test(

@@ -113,7 +113,7 @@ test('without a target, a topic has no files and gets no archive', async (t) => 
   await api.get('/v1/archive').expect(fields({ inUse: false, brokers: [{ id: '1' }] }))
 })
 
-test('no reader skips a file that is out of reach or missing, and all go on once it is back @long', async (t) => {
+test('no reader skips a file that is out of reach or missing, and all go on once it is back', async (t) => {
   const { api, list, target, url, port } = await openArchived(t)
   const { address } = (await list()).items[0]!
   const bytes = readFileSync(address)

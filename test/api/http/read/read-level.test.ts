@@ -15,7 +15,7 @@ function withQuery(path: string, query: string): string {
   return `${path}${path.includes('?') ? '&' : '?'}${query}`
 }
 
-test('every read endpoint passes on the required consistency for each partition @long', async (t) => {
+test('every read endpoint passes on the required consistency for each partition', async (t) => {
   const { call, ports, topic } = await openWithTopic(t, { partitions: 2 })
   for (const partition of [0, 1]) await ports.log.put(topic, partition, Array(18).fill({ value: 'a' }))
   for (const path of READS) {

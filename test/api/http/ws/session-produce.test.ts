@@ -128,7 +128,7 @@ test('a fenced producer, or one that spans partitions, gets an error and stores 
   assert.deepEqual([await log.end(topic, 0), await log.end(topic, 1)], [1, 0])
 })
 
-test('produces that a client sends without waiting are stored in their order @long', async (t) => {
+test('produces that a client sends without waiting are stored in their order', async (t) => {
   const { client } = await startWithSession(t)
   for (let seq = 0; seq < 200; seq++)
     client.send({

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import { configure } from './cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = KAFKA_ERROR
 
-test('members need join on the group and read on each topic, and changes need manage @long', async (t) => {
+test('members need join on the group and read on each topic, and changes need manage', async (t) => {
   const own = await startKafkaCluster(t, 1, { groupShards: '1' })
   const [open, secret] = await Promise.all([own.topic('open'), own.topic('secret')])
   await newKey(own, ['admin'], { name: 'ops' })

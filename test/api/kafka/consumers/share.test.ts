@@ -21,7 +21,7 @@ async function scene(name: string, partitions = 1) {
   return { topic, sharer, status: () => cluster.ports.groups.describe({ topic, name }) }
 }
 
-test('a share group begins at the end, and its members accept, release, reject and renew records @long', async (t) => {
+test('a share group begins at the end, and its members accept, release, reject and renew records', async (t) => {
   const topic = await cluster.topic('verdicts', 2)
   await produce(topic, 'old')
   const sharer = new WireSharer(await cluster.connect(2), 'verdicts', 'm')

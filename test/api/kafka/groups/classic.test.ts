@@ -14,7 +14,7 @@ async function describe(groupId: string) {
   return (await client.call('DescribeGroups', { groups: [groupId] })).groups[0]!
 }
 
-test('members at different brokers go through a rebalance, and the old generation commits nothing afterwards @long', async () => {
+test('members at different brokers go through a rebalance, and the old generation commits nothing afterwards', async () => {
   const first = await (await member('round')).start()
   const second = await member('round')
   const joining = second.join()

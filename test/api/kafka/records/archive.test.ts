@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { FolderStore } from '../../../../src/base/object-store/folder-store.ts'
 import { StoreError, type ObjectStore } from '../../../../src/base/object-store/store.ts'
 import { within } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
 import { released } from '../../../support/released.ts'
-import { test } from '../../../support/runner/tiers.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { gate } from '../../http/support/test-ports.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 
-test('Kafka’s tiered storage is the archive, and a cold partition neither delays the others nor is out of range @long', async (t) => {
+test('Kafka’s tiered storage is the archive, and a cold partition neither delays the others nor is out of range', async (t) => {
   const cluster = await startKafkaCluster(t, 1, { 'archive.target': tempDir(t) })
   const client = await cluster.connect()
   const settings = { 'remote.storage.enable': 'true', 'local.retention.ms': '1000' }

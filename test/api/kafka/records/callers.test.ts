@@ -52,7 +52,7 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
   }
 }
 
-test('each API needs its right on the whole topic, and a denial does not tell its name @long', async (t) => {
+test('each API needs its right on the whole topic, and a denial does not tell its name', async (t) => {
   const { topic, connect, allow } = await open(t)
   await allow({ grants: ['read:other'] })
   const client = await connect()

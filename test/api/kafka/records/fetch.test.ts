@@ -82,7 +82,7 @@ test('an error ends a Fetch at once, and concerns only its partition @long', SOO
   )
 })
 
-test('a broker that has not learned of a record yet does not call its offset out of range @long', async () => {
+test('a broker that has not learned of a record yet does not call its offset out of range', async () => {
   const topic = await cluster.topic('lagging')
   const readers = await Promise.all([0, 1, 2].map((broker) => cluster.connect(broker)))
   for (let end = 1; end <= 20; end++) {
@@ -92,7 +92,7 @@ test('a broker that has not learned of a record yet does not call its offset out
   }
 })
 
-test('a consumer gets past the gaps of compaction, also from inside one @long', async () => {
+test('a consumer gets past the gaps of compaction, also from inside one', async () => {
   const topic = await cluster.topic('compacted', 1, { cleanup: 'compact', compactWithinMs: 1_000 })
   await produceTo(
     client,
@@ -106,7 +106,7 @@ test('a consumer gets past the gaps of compaction, also from inside one @long', 
 })
 
 test(
-  'read_committed ends at an open transaction, and a filler takes it past an aborted one @long',
+  'read_committed ends at an open transaction, and a filler takes it past an aborted one',
   SOON,
   async () => {
     const topic = await cluster.topic('isolated')

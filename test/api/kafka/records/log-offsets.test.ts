@@ -54,7 +54,7 @@ test('ListOffsets finds a record inside its batch by its own timestamp, and no m
   assert.equal(await listed('missing', -1), KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('with read_committed, ListOffsets never goes beyond the stable offset @long', async () => {
+test('with read_committed, ListOffsets never goes beyond the stable offset', async () => {
   const topic = await cluster.topic('unstable', 1, {
     kafkaSettings: `message.timestamp.after.max.ms=${2 ** 50}`,
   })
@@ -85,7 +85,7 @@ test('with read_committed, ListOffsets never goes beyond the stable offset @long
   await open.abort()
 })
 
-test('DeleteRecords cuts inside a batch, and no Fetch returns what it has removed @long', async () => {
+test('DeleteRecords cuts inside a batch, and no Fetch returns what it has removed', async () => {
   const topic = await cluster.topic('cut')
   await cluster.topic('uncut', 1, { cleanup: 'compact' })
   await produceTo(client, topic, recordBatch(['a', 'b', 'c', 'd']))

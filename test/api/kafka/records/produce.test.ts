@@ -88,7 +88,7 @@ test('a batch of 10,000 records gets consecutive offsets @long', async () => {
   assert.deepEqual((await fetchFrom(client, topic, [1_500]))[0]!.values, values.slice(1_500))
 })
 
-test('pipelined requests keep their order at every broker, whatever each has to wait for @long', async () => {
+test('pipelined requests keep their order at every broker, whatever each has to wait for', async () => {
   const topic = await cluster.topic('pipelined', 3)
   const zstd = Buffer.from(JAVA_BATCHES.zstd, 'base64')
   for (const partition of [0, 1, 2]) {
@@ -113,7 +113,7 @@ test('pipelined requests keep their order at every broker, whatever each has to 
   }
 })
 
-test('a retried batch gets its original offset, and a wrong sequence or epoch stores nothing @long', async () => {
+test('a retried batch gets its original offset, and a wrong sequence or epoch stores nothing', async () => {
   const topic = await cluster.topic('idempotent')
   const send = async (epoch: number, seq: number) => {
     const { errorCode, baseOffset } = await produceTo(

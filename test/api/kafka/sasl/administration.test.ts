@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { matching, readAudit } from '../../../system/access/audit/read-audit.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import type { WireClient } from '../support/wire-client.ts'
 import { adminKey, cluster } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 async function create(client: WireClient, counts: Record<string, number>, validateOnly = false) {
   const topics = Object.entries(counts).map(([name, numPartitions]) => ({
@@ -18,7 +18,7 @@ async function create(client: WireClient, counts: Record<string, number>, valida
   )
 }
 
-test('a key manages only its own topics, within its limit of partitions @long', async () => {
+test('a key manages only its own topics, within its limit of partitions', async () => {
   const { text } = await newKey(cluster, ['manage:mine-*'], { limits: { partitions: 3 } })
   const client = await connectWith(cluster, text)
   for (const validateOnly of [true, false])
@@ -34,6 +34,20 @@ test('a key manages only its own topics, within its limit of partitions @long', 
   assert.equal(results[0]!.errorCode, KAFKA_ERROR.POLICY_VIOLATION)
 })
 
+test('observe shows the moves of partitions, and only operate elects leaders', async () => {
+  const denied = KAFKA_ERROR.CLUSTER_AUTHORIZATION_FAILED
+  for (const [grant, codes] of Object.entries({
+    'manage:*': [denied, denied],
+    observe: [0, denied],
+    operate: [0, 0],
+  })) {
+    const client = await connectWith(cluster, (await newKey(cluster, [grant])).text)
+    const listed = await client.call('ListPartitionReassignments', { topics: null })
+    const elected = await client.call('ElectLeaders', { topicPartitions: null })
+    assert.deepEqual([listed.errorCode, elected.errorCode], codes, grant)
+  }
+})
+
 test('each change in a request counts against the rate of requests', async () => {
   const { text } = await newKey(cluster, ['manage:rated-*'], { limits: { requestsPerSecond: 1 } })
   const topics = Array.from({ length: 8 }, (_, index) => ({
@@ -45,7 +59,7 @@ test('each change in a request counts against the rate of requests', async () =>
   assert.ok((await client.call('CreateTopics', { topics, validateOnly: true })).throttleTimeMs > 0)
 })
 
-test('the audit log has each change under the name of its HTTP route, and no dry run @long', async () => {
+test('the audit log has each change under the name of its HTTP route, and no dry run', async () => {
   const { id, text } = await newKey(cluster, ['manage:audited'])
   const client = await connectWith(cluster, text)
   await create(client, { audited: 2 }, true)

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { errorName, WireMember } from '../groups/wire-member.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import { ConnectionClosed } from '../support/wire-client.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const clientWith = async (...grants: string[]) => connectWith(cluster, (await newKey(cluster, grants)).text)
 
-test('a consumer needs join on its group, in percent-encoding, and read on each topic @long', async () => {
+test('a consumer needs join on its group, in percent-encoding, and read on each topic', async () => {
   const client = await clientWith('join:my%20app*', 'read:orders')
   const own = await new WireMember(client, 'my app/1').start()
   assert.deepEqual(
@@ -25,14 +25,14 @@ test('a consumer needs join on its group, in percent-encoding, and read on each 
   assert.deepEqual(new Set(answers), new Set(['GROUP_AUTHORIZATION_FAILED']))
 })
 
-test('a member that may not read a topic does not take it from the other workers @long', async () => {
+test('a member that may not read a topic does not take it from the other workers', async () => {
   const ref = { topic: cluster.ports.topics.known('orders')!, name: 'squatted' }
   await cluster.ports.groups.create(ref, { mode: 'ordered', config: {}, starts: [] })
   await new WireMember(await clientWith('join:squatted'), 'squatted').start()
   assert.deepEqual((await cluster.ports.groups.describe(ref)).members, [])
 })
 
-test('tools see a group with the rights of HTTP, and need manage to delete it @long', async () => {
+test('tools see a group with the rights of HTTP, and need manage to delete it', async () => {
   const [consumer, stranger, observer, manager] = await Promise.all([
     clientWith('join:seen', 'read:orders'),
     clientWith('join:other', 'read:orders'),
@@ -71,7 +71,7 @@ test('the refusal to change a group names no topic that the caller may not see',
   }
 })
 
-test('a waiting JoinGroup ends when its key loses the grant, or is revoked @long', async () => {
+test('a waiting JoinGroup ends when its key loses the grant, or is revoked', async () => {
   const first = await new WireMember(await clientWith('join:waits'), 'waits').start()
   const [narrowed, revoked] = await Promise.all([
     newKey(cluster, ['join:waits']),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHmac, hash, pbkdf2Sync } from 'node:crypto'
+import { test } from 'node:test'
 import type { KafkaConfig } from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
@@ -11,7 +12,8 @@ import { startKafkaCluster, type KafkaCluster } from '../support/kafka-cluster.t
 import { connectWith, newKey, tryLogin } from '../support/logins.ts'
 import { ConnectionClosed, type WireClient } from '../support/wire-client.ts'
 import { adminKey, cluster, key } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
+import { TestIssuer } from '../../../services/access/issuers/test-issuer.ts'
+import { call, json } from '../../../system/api.ts'
 
 const FAILED = KAFKA_ERROR.SASL_AUTHENTICATION_FAILED
 
@@ -26,6 +28,9 @@ async function topicsVia(at: KafkaCluster, config: Partial<KafkaConfig>): Promis
     await admin.disconnect()
   }
 }
+
+const bearer = (value: string) =>
+  topicsVia(cluster, { sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value }) } })
 
 async function topicsOf(client: WireClient) {
   return (await client.call('Metadata', { topics: null })).topics.map(({ name }) => name)
@@ -63,17 +68,25 @@ async function beginScram(user: string) {
   return { client, say, challenge: (await say(`n,,n=${user},r=abc`)).authBytes.toString() }
 }
 
-test('kafkajs logs in with each mechanism, and gets the grants of its key @long', async () => {
+test('kafkajs logs in with each mechanism, and gets the grants of its key', async () => {
   const login = (mechanism: 'plain', password: string) =>
     topicsVia(cluster, { sasl: { mechanism, username: key.id, password } })
-  const bearer = (value: string) =>
-    topicsVia(cluster, { sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value }) } })
   for (const mechanism of ['plain', 'scram-sha-256', 'scram-sha-512'] as 'plain'[]) {
     assert.deepEqual(await login(mechanism, key.text), ['orders'])
     await assert.rejects(login(mechanism, `${key.text}x`), /authentication failed/)
   }
   assert.deepEqual(await bearer(tokenOf(key.id, 60_000)), ['orders'])
   await assert.rejects(bearer('guess'), /not an API key, a token or a JWT/)
+})
+
+test('a JWT has the grants of its rules, if it is meant for this cluster', async (t) => {
+  const issuer = await TestIssuer.start(t)
+  const rules = [{ claim: 'sub', grants: ['read:orders'] }]
+  const spec = json('PUT', issuer.spec({ rules }))
+  const headers = { 'content-type': 'application/json', authorization: `Bearer ${adminKey.text}` }
+  assert.equal((await call(cluster.url, '/v1/issuers/corp', { ...spec, headers })).status, 201)
+  assert.deepEqual(await bearer(issuer.jwt()), ['orders'])
+  await assert.rejects(bearer(issuer.jwt({ aud: 'another' })), /authentication failed/)
 })
 
 test('after version 0 of the handshake, messages have no header', async () => {
@@ -95,7 +108,7 @@ test('after version 0 of the handshake, messages have no header', async () => {
   await assert.rejects((await begin('PLAIN')).say('\0u\0wrong'), ConnectionClosed)
 })
 
-test('SCRAM does not reveal which keys exist, and a proof works only once @long', async () => {
+test('SCRAM does not reveal which keys exist, and a proof works only once', async () => {
   const outcomes = []
   for (const user of [key.id, 'AAAAAAAAAAAA', 'anonymous']) {
     const [first, second] = [await beginScram(user), await beginScram(user)]
@@ -114,7 +127,7 @@ test('SCRAM does not reveal which keys exist, and a proof works only once @long'
   assert.equal((await replay.say(final)).errorCode, FAILED)
 })
 
-test('no API shows the verifiers of a key, and the audit log has a failed login without its secret @long', async () => {
+test('no API shows the verifiers of a key, and the audit log has a failed login without its secret', async () => {
   const get = async (path: string) =>
     (await fetch(cluster.url + path, { headers: { authorization: `Bearer ${adminKey.text}` } })).text()
   assert.equal((await tryLogin(await cluster.connect(), 'hunter2')).errorCode, FAILED)
@@ -129,7 +142,7 @@ test('no API shows the verifiers of a key, and the audit log has a failed login 
     assert.ok(!shown.includes(secret))
 })
 
-test('a message that is out of turn or malformed gets an error, and ends the connection @long', async () => {
+test('a message that is out of turn or malformed gets an error, and ends the connection', async () => {
   const cases: [mechanisms: string[], message: string | undefined, code: number][] = [
     [['GSSAPI'], undefined, KAFKA_ERROR.UNSUPPORTED_SASL_MECHANISM],
     [['PLAIN', 'PLAIN'], undefined, KAFKA_ERROR.ILLEGAL_SASL_STATE],
@@ -153,7 +166,7 @@ test('a message that is out of turn or malformed gets an error, and ends the con
   }
 })
 
-test('a connection ends when its token expires, unless it renews it @long', async () => {
+test('a connection ends when its token expires, unless it renews it', async () => {
   const [renewed, idle] = [await cluster.connect(), await cluster.connect()]
   const token = tokenOf(key.id, 3_000)
   const { sessionLifetimeMs } = await tryLogin(renewed, token)
@@ -195,13 +208,13 @@ test('a key that has reached its limit can still log in', async () => {
   await connectWith(cluster, text)
 })
 
-test('a cluster without keys accepts any password @long', async (t) => {
+test('a cluster without keys accepts any password', async (t) => {
   const open = await startKafkaCluster(t)
   await open.topic('orders')
   assert.deepEqual(await topicsOf(await connectWith(open, 'secret')), ['orders'])
 })
 
-test('over TLS, a client certificate identifies the caller, and a key takes precedence @long', async (t) => {
+test('over TLS, a client certificate identifies the caller, and a key takes precedence', async (t) => {
   const { ca, authority, caFile, certFile, keyFile } = await TestCertificates.create(tempDir(t))
   const flags = {
     'public.tls.certFile': certFile,

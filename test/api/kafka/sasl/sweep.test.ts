@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from '../../../support/runner/tiers.ts'
+import { test } from 'node:test'
 import { KAFKA_APIS } from '../../../../src/api/kafka/apis.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { LAYOUTS } from '../../../../src/api/kafka/wire/generated/layouts.ts'
@@ -89,7 +89,7 @@ async function ask(client: WireClient, name: ApiName, version: number, targets: 
   return { text, isById: frame.includes(Buffer.from(targets.topicId, 'hex')) }
 }
 
-test('no API gives anything to a stranger or to a key without the grant, and none changes anything for them @long', async () => {
+test('no API gives anything to a stranger or to a key without the grant, and none changes anything for them', async () => {
   assert.deepEqual(
     KAFKA_APIS.filter(({ isPublic }) => isPublic).map(({ name }) => name),
     ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'],

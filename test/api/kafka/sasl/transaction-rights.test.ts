@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import { WireProducer } from '../support/wire-producer.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = KAFKA_ERROR
 const ID_DENIED = KAFKA_ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 
 const connect = async (...grants: string[]) => connectWith(cluster, (await newKey(cluster, grants)).text)
 
-test('a transactional id belongs to its first producer, and enlists only what its caller may write @long', async () => {
+test('a transactional id belongs to its first producer, and enlists only what its caller may write', async () => {
   const [own, foreign] = [await cluster.topic('invoices'), await cluster.topic('salaries')]
   const owner = await WireProducer.start(await connect('join:billing-*', 'produce:invoices'), 'billing-1', 2)
   const skipped = KAFKA_ERROR.OPERATION_NOT_ATTEMPTED

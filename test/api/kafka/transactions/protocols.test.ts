@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { ConnectionClosed, frameOf } from '../support/wire-client.ts'
 import { expectCommitted, WireProducer, type TestTopic } from '../support/wire-producer.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 async function offsetOf(groupId: string, topic: TestTopic) {
   const topics = [{ name: topic.name, partitionIndexes: [0] }]
@@ -32,7 +32,7 @@ test('InitProducerId rejects a timeout above an hour, and an id that is empty or
   for (const id of ['', 'x'.repeat(2_049), 'a\n']) assert.equal(await init(id), KAFKA_ERROR.INVALID_REQUEST)
 })
 
-test('protocol 2: writes add their participants, keep their order, and each end raises the epoch @long', async () => {
+test('protocol 2: writes add their participants, keep their order, and each end raises the epoch', async () => {
   const topic = await cluster.topic('second')
   const producer = await WireProducer.start(await cluster.connect(), 'second', 2)
   const { client, fields: first } = producer
@@ -40,6 +40,8 @@ test('protocol 2: writes add their participants, keep their order, and each end 
   assert.deepEqual(await Promise.all(values.map((value) => producer.send(topic, value))), [0, 0, 0, 0, 0])
   assert.equal(await producer.commitOffset('second', topic, 7), 0)
   assert.deepEqual(await offsetOf('second', topic), [KAFKA_ERROR.UNSTABLE_OFFSET_COMMIT, -1])
+  const listed = await client.call('OffsetFetch', { groupId: 'second', topics: null, requireStable: true }, 7)
+  assert.equal(listed.topics[0]?.partitions[0]?.errorCode, KAFKA_ERROR.UNSTABLE_OFFSET_COMMIT)
   await expectCommitted(client, topic, [])
   assert.equal(await producer.end(true), 0)
   assert.equal(producer.fields.producerEpoch, first.producerEpoch + 1)
@@ -59,7 +61,7 @@ test('protocol 2: writes add their participants, keep their order, and each end 
   assert.deepEqual(all!.values, [...values, 'aborted', 'plain'])
 })
 
-test('protocol 1: a write needs its participant in the open transaction @long', async () => {
+test('protocol 1: a write needs its participant in the open transaction', async () => {
   const topic = await cluster.topic('first', 2)
   await cluster.topic('refusing', 1, { transactions: false })
   const producer = await WireProducer.start(await cluster.connect(), 'first', 1)
@@ -91,7 +93,7 @@ test('protocol 1: a write needs its participant in the open transaction @long', 
   await expectCommitted(producer.client, topic, ['a'])
 })
 
-test('protocol 1: a late EndTxn loses its connection, and does not end the next transaction @long', async () => {
+test('protocol 1: a late EndTxn loses its connection, and does not end the next transaction', async () => {
   const topic = await cluster.topic('late-end')
   const late = await WireProducer.start(await cluster.connect(), 'late-end', 1)
   await late.add(['late-end', 0])
@@ -106,7 +108,7 @@ test('protocol 1: a late EndTxn loses its connection, and does not end the next 
   await expectCommitted(live.client, topic, ['a', 'c'])
 })
 
-test('protocol 1: an EndTxn on a new connection ends a later transaction only if its client still waits @long', async () => {
+test('protocol 1: an EndTxn on a new connection ends a later transaction only if its client still waits', async () => {
   const topic = await cluster.topic('moved')
   const live = await WireProducer.start(await cluster.connect(), 'moved', 1)
   const commit = { ...live.fields, committed: true }
@@ -132,7 +134,7 @@ test('protocol 1: an EndTxn on a new connection ends a later transaction only if
   await expectCommitted(live.client, topic, ['first', 'repeated', 'like kafkajs'])
 })
 
-test('changes whose client has closed the connection undo nothing @long', async () => {
+test('changes whose client has closed the connection undo nothing', async () => {
   const topic = await cluster.topic('given-up')
   const live = await WireProducer.start(await cluster.connect(), 'given-up', 1)
   const fields = { ...live.fields, groupId: 'given-up' }
@@ -153,7 +155,7 @@ test('changes whose client has closed the connection undo nothing @long', async 
 })
 
 for (const protocol of [1, 2] as const)
-  test(`protocol ${protocol}: like Flink, a new connection commits with a saved epoch, and may repeat that @long`, async () => {
+  test(`protocol ${protocol}: like Flink, a new connection commits with a saved epoch, and may repeat that`, async () => {
     const topic = await cluster.topic(`resumed-${protocol}`)
     const producer = await WireProducer.start(await cluster.connect(), topic.name, protocol)
     await producer.add([topic.name, 0])
@@ -165,7 +167,7 @@ for (const protocol of [1, 2] as const)
     await expectCommitted(producer.client, topic, ['a'])
   })
 
-test('a new producer aborts the transaction of the old one, which cannot come back @long', async () => {
+test('a new producer aborts the transaction of the old one, which cannot come back', async () => {
   const topic = await cluster.topic('fenced')
   const old = await WireProducer.start(await cluster.connect(), 'fenced', 2)
   assert.equal(await old.send(topic, 'old'), 0)
@@ -185,7 +187,7 @@ test('a new producer aborts the transaction of the old one, which cannot come ba
   await expectCommitted(next.client, topic, ['new'])
 })
 
-test('a transaction that is never ended frees its readers and offsets at its timeout, and its producer can recover @long', async () => {
+test('a transaction that is never ended frees its readers and offsets at its timeout, and its producer can recover', async () => {
   const topic = await cluster.topic('abandoned')
   const producer = await eventually(async () => {
     const started = await WireProducer.start(await cluster.connect(), 'abandoned', 2, 500)
@@ -202,7 +204,7 @@ test('a transaction that is never ended frees its readers and offsets at its tim
   assert.deepEqual([recovered.errorCode, recovered.producerEpoch], [0, fields.producerEpoch + 1])
 })
 
-test('tools see transactions and producers, and all brokers together list each id once @long', async () => {
+test('tools see transactions and producers, and all brokers together list each id once', async () => {
   const topic = await cluster.topic('described', 2)
   await WireProducer.start(await cluster.connect(), 'described-idle', 2)
   const producer = await WireProducer.start(await cluster.connect(), 'described-open', 2)
@@ -242,7 +244,7 @@ test('tools see transactions and producers, and all brokers together list each i
   assert.equal(invalid.errorCode, KAFKA_ERROR.INVALID_REGULAR_EXPRESSION)
 })
 
-test('a producer goes on with its sequence numbers after its topic was deleted and created again @long', async () => {
+test('a producer goes on with its sequence numbers after its topic was deleted and created again', async () => {
   const producer = await WireProducer.start(await cluster.connect(), 'outlives', 1)
   for (const value of ['old', 'new']) {
     const topic = await cluster.topic('recreated')

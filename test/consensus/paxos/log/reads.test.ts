@@ -107,3 +107,13 @@ test('reads beyond WAITING_READS_MAX are rejected', () => {
   for (let token = 0; token <= WAITING_READS_MAX; token++) cluster.step(1, { kind: 'readIndex', token })
   assert.deepEqual(answers, [`${WAITING_READS_MAX} refused`])
 })
+
+test('a voter that has confirmed one probe does not count for the next', () => {
+  const { cluster, answers } = ledCluster(5)
+  cluster.step(1, { kind: 'readIndex', token: 1 })
+  cluster.stabilize()
+  for (const id of [3, 4, 5]) cluster.crash(id)
+  cluster.step(1, { kind: 'readIndex', token: 2 })
+  cluster.stabilize()
+  assert.deepEqual(answers, ['1 at 0'])
+})

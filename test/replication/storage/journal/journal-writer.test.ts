@@ -127,7 +127,7 @@ test('a replay can wait until the index has its offsets, or the journal has fail
   await store.indexRelieved()
 })
 
-test('reports how long each sync took', async () => {
+test('syncs a batch if any of its items needs that, and reports how long it took', async () => {
   const infos: unknown[] = []
   let nowMs = 0
   const journal = new MemoryKeyValue()
@@ -155,7 +155,8 @@ test('reports how long each sync took', async () => {
     onFailed: assert.fail,
   }
   writer.push(item)
-  writer.push({ ...item, lsn: 2 })
+  // An item that needs no sync must not take it from the others in its batch.
+  writer.push({ ...item, lsn: 2, needsSync: false })
   await writer.drained()
   assert.deepEqual(infos, [{ durationMs: 7, writeCount: 2, bytes: 20 }])
 })

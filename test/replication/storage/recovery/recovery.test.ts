@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { KeyValue, WriteOperation } from '../../../../src/replication/storage/key-value.ts'
 import {
@@ -35,7 +36,6 @@ import {
   startStore,
   TestHost,
 } from '../samples.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 /** A store whose index batches a test may lose. */
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
@@ -308,7 +308,7 @@ test('reports a flipped byte in a body as a damaged entry, also without an index
   }
 })
 
-test('reports a flipped byte anywhere in a record header and never serves its entries @long', async () => {
+test('reports a flipped byte anywhere in a record header and never serves its entries', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['first body', 'second body'])])

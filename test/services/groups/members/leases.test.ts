@@ -5,7 +5,7 @@ import { test } from '../../../support/runner/tiers.ts'
 const FIRST = ['assigned 0@0']
 const BOTH = [...FIRST, 'assigned 1@0']
 
-test('a silent client loses its partition before another gets it, and rejoins when it wakes up @long', async (t) => {
+test('a silent client loses its partition before another gets it, and rejoins when it wakes up', async (t) => {
   const { cluster, join, expect, far, describe } = await withMembers(t)
   const a = await join('a', FIRST)
   const b = await join('b', [], far)

@@ -59,7 +59,7 @@ test('a call that the coordinator does not confirm is safe to retry @long', asyn
   assert.match(hint!, /safe to repeat/)
 })
 
-test('a pause, a jump of the wall clock and a power cut do not shorten a lease @long', async (t) => {
+test('a pause, a jump of the wall clock and a power cut do not shorten a lease', async (t) => {
   const scene = await groupScene(t, { config: { overrides: { checkpointEntries: 2 } } })
   const { cluster, fetch } = scene
   await scene.produce('a')

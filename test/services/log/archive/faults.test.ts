@@ -96,7 +96,7 @@ test('a store without the marker is neither written to, nor taken for damaged @l
   await released()
 })
 
-test('a missing or corrupt file is never a gap: it blocks readers and erasures until it is back or given up @long', async (t) => {
+test('a missing or corrupt file is never a gap: it blocks readers and erasures until it is back or given up', async (t) => {
   const { cluster, bucket, ref, produce, released, leader, read, keysAt, erase, follower } =
     await archiveScene(t)
   for (const key of 'abc') {

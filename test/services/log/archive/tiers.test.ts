@@ -57,7 +57,7 @@ test('a partition keeps less than twice its local limit, and a reader that goes 
   assert.ok(cluster.clock.nowMs() - startMs < 0.7 * 100 * bucket.getCount, 'The downloads overlap.')
 })
 
-test('during an outage, writes go on, nothing is released, and cold reads fail without a gap @long', async (t) => {
+test('during an outage, writes go on, nothing is released, and cold reads fail without a gap', async (t) => {
   const { cluster, bucket, topic, produce, released, leader, read, keysAt } = await archiveScene(t)
   await produce('a=1')
   await released()

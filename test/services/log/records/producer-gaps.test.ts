@@ -64,7 +64,7 @@ test('one id cannot be used with and without gaps', () => {
   }
 })
 
-test('each output is stored once and in order, wherever successive owners restart @long', () => {
+test('each output is stored once and in order, wherever successive owners restart', () => {
   const owners = fc.array(fc.record({ back: fc.nat(12), count: fc.nat(12) }))
   fc.assert(
     fc.property(owners, (runs) => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { GROUP_ANOMALIES, type GroupAnomalyName } from './anomalies.ts'
 import { GroupHistoryChecker } from './check-groups.ts'
 import type { AlterOperation, CheckedGroup, GroupOperation, WorkOperation } from './operation.ts'
-import { test } from '../../runner/tiers.ts'
 
 const QUEUE: CheckedGroup = { mode: 'queue', maxAttempts: 2, order: 'none' }
 const KEYED: CheckedGroup = { ...QUEUE, order: 'key' }
@@ -220,7 +220,7 @@ test('reports how much work was repeated, and why', () => {
   )
 })
 
-test('finds the one missing record in a long history @long', () => {
+test('finds the one missing record in a long history', () => {
   const count = Number(process.env['HISTORY_RECORDS'] ?? 50_000)
   function* history(): Generator<GroupOperation> {
     for (let offset = 0; offset < count; offset++)

@@ -10,14 +10,15 @@ import { clusterSecretToken } from '../../../../src/services/access/tokens.ts'
 import { ENDPOINTS } from '../../../../src/api/http/routes/index.ts'
 import { isChange } from '../../../../src/api/service/audit.ts'
 import { openHttp, openSession, openSocket, receives, subscribeFrame } from '../open-connections.ts'
-import { bearer, devSecret, startSecured } from '../secured-cluster.ts'
+import { bearer, devSecret, secured } from '../secured-cluster.ts'
 import { within } from '../../../support/eventually.ts'
+import { startDev } from '../../../support/dev-cluster.ts'
 import { awaitEvent, loggedEvents, matching, readAudit, type StoredEvent } from './read-audit.ts'
 
 const AUDIT = '/v1/topics/_synod.audit'
 
 test('the audit log of three brokers', async (t) => {
-  const cluster = await startSecured(t)
+  const cluster = await secured(t, () => startDev(t))
   const { as, createApiKey } = cluster
   const admin = cluster.admin.key
   const { url } = cluster.broker('1')

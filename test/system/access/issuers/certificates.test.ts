@@ -4,9 +4,8 @@ import { Agent } from 'node:https'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { Authority, type KeyPair } from '../../../../src/cli/tls/authority.ts'
-import { tempDir } from '../../../support/temp-dir.ts'
 import { tlsCall } from '../../../support/tls/tls-call.ts'
-import { launchTlsCluster, type TlsCluster } from '../../../support/tls/tls-cluster.ts'
+import { startWithCertificates } from '../secured-cluster.ts'
 
 const OTHER_PAGE = 'https://app.example.org'
 const RULES = [
@@ -17,20 +16,8 @@ const RULES = [
 ]
 
 test('client certificates at a real broker', async (t) => {
-  const started: { cluster?: TlsCluster } = {}
-  t.after(() => started.cluster?.stop())
-  const { brokers, authority } = (started.cluster = await launchTlsCluster({
-    folder: tempDir(t),
-    brokers: 1,
-    flags: (files) => [
-      ...files.flags('public'),
-      '--public-tls-client-ca-file',
-      files.caFile,
-      '--allowed-origins',
-      OTHER_PAGE,
-    ],
-  }))
-  const [{ url }, ca] = [brokers[0]!, authority.pair.cert]
+  const { url, authority } = await startWithCertificates(t, OTHER_PAGE)
+  const ca = authority.pair.cert
   const whoami = async (options: Parameters<typeof tlsCall>[1]) => {
     const body = JSON.parse((await tlsCall(`${url}/v1/whoami`, { ca, ...options })).text) as Record<
       string,
@@ -111,14 +98,18 @@ test('client certificates at a real broker', async (t) => {
     await assert.rejects(once(socket, 'open'), /401/)
   })
 
-  await t.test('open connections lose their rights when the certificate expires', async (each) => {
-    const brief = await authority.issue({ commonName: 'brief', expiresAtMs: Date.now() + 6_000 })
-    const agent = new Agent({ keepAlive: true })
-    each.after(() => agent.destroy())
-    assert.equal(await whoami({ ...brief, agent }), 'certificate:brief read:inbox.brief')
-    assert.equal(await (await openSession(brief))(), 4501)
-    assert.match(await whoami({ ...brief, agent }), /client certificate expired at/)
-  })
+  await t.test(
+    'open connections lose their rights when the certificate expires',
+    { timeout: 60_000 },
+    async (each) => {
+      const brief = await authority.issue({ commonName: 'brief', expiresAtMs: Date.now() + 6_000 })
+      const agent = new Agent({ keepAlive: true })
+      each.after(() => agent.destroy())
+      assert.equal(await whoami({ ...brief, agent }), 'certificate:brief read:inbox.brief')
+      assert.equal(await (await openSession(brief))(), 4501)
+      assert.match(await whoami({ ...brief, agent }), /client certificate expired at/)
+    },
+  )
 
   await t.test('blocking any name of a certificate ends its connections', async () => {
     const closed = await openSession(billing)

@@ -11,13 +11,20 @@ export interface Shop extends SecuredCluster {
   token(grants: readonly string[], more?: { subject?: string; of?: TestKey }): Promise<string>
   /** Stores a record for each key, as an administrator. Its value is `of KEY`. */
   store(topic: string, keys: readonly (string | undefined)[]): Promise<Place[]>
-  /** The keys of a page, sorted. */
+  /** The keys of all pages, sorted. */
   keysAt(credential: string, path: string): Promise<(string | undefined)[]>
 }
 
 export interface Place {
   readonly partition: number
   readonly offset: number
+}
+
+interface Page {
+  readonly records: readonly { key?: string; keyBase64?: string }[]
+  readonly nextPageToken?: string
+  readonly upToDate?: boolean
+  readonly cursor?: string
 }
 
 export async function startShop(t: TestContext): Promise<Shop> {
@@ -42,11 +49,17 @@ export async function startShop(t: TestContext): Promise<Shop> {
       return (await succeed<{ results: Place[] }>(cluster.admin.key, request, { records })).results
     },
     async keysAt(credential, path) {
-      const { records } = await succeed<{ records: { key?: string; keyBase64?: string }[] }>(
-        credential,
-        `GET ${path}`,
-      )
-      return records.map(({ key, keyBase64 }) => key ?? keyBase64).sort()
+      const keys: (string | undefined)[] = []
+      // A busy broker may end a page early.
+      for (const url = new URL(path, cluster.broker('1').url); ;) {
+        const page = await succeed<Page>(credential, `GET ${url.pathname}${url.search}`)
+        keys.push(...page.records.map(({ key, keyBase64 }) => key ?? keyBase64))
+        url.searchParams.delete('from')
+        if (page.nextPageToken !== undefined) url.searchParams.set('pageToken', page.nextPageToken)
+        else if (page.upToDate === false && page.cursor !== undefined)
+          url.searchParams.set('cursor', page.cursor)
+        else return keys.sort()
+      }
     },
   }
 }

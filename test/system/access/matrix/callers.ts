@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
 import { Agent } from 'node:https'
 import type { TestContext } from 'node:test'
+import { createSecureContext } from 'node:tls'
 import { generateKey } from '../../../../src/services/access/keys.ts'
 import { clusterSecretToken, signToken } from '../../../../src/services/access/tokens.ts'
-import { tempDir } from '../../../support/temp-dir.ts'
-import { launchTlsCluster, type TlsCluster } from '../../../support/tls/tls-cluster.ts'
 import { tlsCall } from '../../../support/tls/tls-call.ts'
 import { SigningKey, TestIssuer } from '../../../services/access/issuers/test-issuer.ts'
-import { bearer } from '../secured-cluster.ts'
+import { startWithCertificates, bearer } from '../secured-cluster.ts'
 
 /** One column of the matrix. */
 export interface MatrixCaller {
@@ -37,19 +36,15 @@ const OTHER_SITE = 'https://shop.example'
 
 /** Starts a broker with TLS, the topic `orders` and its group `mailer`, and creates every kind of credentials. */
 export async function startMatrix(t: TestContext): Promise<{ url: string; callers: MatrixCaller[] }> {
-  const started: { cluster?: TlsCluster } = {}
-  t.after(() => started.cluster?.stop())
-  const { brokers, authority, secret } = (started.cluster = await launchTlsCluster({
-    folder: tempDir(t),
-    brokers: 1,
-    flags: (files) => [
-      ...files.flags('public'),
-      ...['--public-tls-client-ca-file', files.caFile, '--allowed-origins', OTHER_SITE],
-    ],
-  }))
-  const { url } = brokers[0]!
-  const secretBytes = Buffer.from(secret, 'hex')
-  const agentWith = (pair = {}) => new Agent({ ca: authority.pair.cert, keepAlive: true, ...pair })
+  const { url, authority, secret: secretBytes } = await startWithCertificates(t, OTHER_SITE)
+  let agentCount = 0
+  const agentWith = (pair = {}) =>
+    new Agent({
+      secureContext: createSecureContext({ ca: authority.pair.cert, ...pair }),
+      keepAlive: true,
+      // A broker limits the refusals of each address. Only Linux has several loopback addresses.
+      ...(process.platform === 'linux' && { localAddress: `127.0.0.${++agentCount}` }),
+    })
   const agent = agentWith()
   const send = async (request: string, body: object = {}, credential = clusterSecretToken(secretBytes)) => {
     const [method, path] = request.split(' ')
@@ -85,7 +80,7 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
   await send(`DELETE /v1/api-keys/${revoked.id}`)
   const { cookie } = await send('POST /v1/login', {}, reader.secret)
 
-  const withHeaders = (about: string, headers: Record<string, string>, own = agent): MatrixCaller => ({
+  const withHeaders = (about: string, headers: Record<string, string>, own = agentWith()): MatrixCaller => ({
     about,
     agent: own,
     credentials: async () => ({ headers }),

@@ -56,7 +56,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.equal(new Set(pluck(await client.received(1_500), 'id')).size, 1_500)
   })
 
-  test('a partition moves only after its release, and the other one continues @long', async (t) => {
+  test('a partition moves only after its release, and the other one continues', async (t) => {
     const scene = await open(t, { partitions: 2, records: 2 })
     const first = await scene.join()
     await first.received(4)

@@ -29,7 +29,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await client.received(3), 'attempt'), [1, 1, 1])
   })
 
-  test('a failure counts as an attempt, a release does not, and a former delivery settles nothing @long', async (t) => {
+  test('a failure counts as an attempt, a release does not, and a former delivery settles nothing', async (t) => {
     const scene = await open(t, { records: 3 })
     const client = await scene.join()
     const { delivery } = (await client.received(3))[0]!

@@ -148,7 +148,7 @@ test('rule 3: a cursor whose next records are trimmed is answered with a reset t
   assert.deepEqual(types.slice(0, 3), ['subscribed', 'reset', 'records'])
 })
 
-test('rule 3: trimming past a slow subscriber causes a reset in a new epoch @long', async (t) => {
+test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
   client.send(subscribe('a', { credit: { records: 1, bytes: 10_000_000 } }))
