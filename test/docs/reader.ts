@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { TestContext } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { MAIN } from '../support/dev-cluster.ts'
@@ -12,6 +12,7 @@ import { Browser } from './browser.ts'
 import { isAsShown, type Snippet } from './snippets.ts'
 
 const WSCAT = fileURLToPath(new URL('wscat.js', import.meta.url))
+const GENERATOR = resolve('clients/typescript/tools/node_modules/.bin/openapi-typescript')
 /** Detects a command that hangs. A script gets this time for each program of Node that it starts. */
 const ANSWER_TIMEOUT_MS = 30_000
 /** Matches writes. A read-only snippet can be repeated until the replicas have caught up. */
@@ -170,7 +171,8 @@ export class Reader {
     const node = `exec '${process.execPath}'`
     const tools = {
       npm: `case "$1" in ci) ;; start) ${node} '${MAIN}' dev --port 0 --data ./data ;; *) exit 64 ;; esac`,
-      npx: `what=$1; shift; case "$what" in synod) ${node} '${MAIN}' "$@" ;; wscat) ${node} '${WSCAT}' "$@" ;; *) exit 64 ;; esac`,
+      npx: `what=$1; shift; case "$what" in synod) ${node} '${MAIN}' "$@" ;; wscat) ${node} '${WSCAT}' "$@" ;;
+        openapi-typescript@*) ${node} '${GENERATOR}' "$@" ;; *) exit 64 ;; esac`,
       node: `${node} "$@"`,
     }
     for (const [name, script] of Object.entries(tools)) {

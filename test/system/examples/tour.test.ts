@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { execSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { followExamples } from './examples.ts'
@@ -29,7 +30,14 @@ test('the snippets of README.md work as written', { skip: without }, async (t) =
   assert.ok(snippets.length >= 8, `Only ${snippets.length} snippets were found.`)
   const reader = new Reader(t)
   reader.have('app.ndjson', '{"text":"started"}\n')
+  execSync('npm ci --prefer-offline --no-audit --prefix clients/typescript/tools')
   for (const snippet of snippets) await reader.follow(snippet)
+  await reader.follow({
+    language: 'sh',
+    code: 'grep -q produceRecord synod-api.d.ts',
+    line: 1,
+    shown: undefined,
+  })
   await followExamples(reader, 'typescript')
   await reader.stop()
 })
