@@ -11,7 +11,7 @@ export interface Flight {
 }
 
 /** Public data of the US Bureau of Transportation Statistics and the US Geological Survey, as vega-datasets 3.2.1 has it. */
-const dataset = (name: string): Buffer => gunzipSync(readFileSync(`test/support/data/${name}.gz`))
+const dataset = (name: string): Buffer => gunzipSync(readFileSync(`test/support/datasets/${name}.gz`))
 
 /** 20,000 real flights. */
 export function flights(): Flight[] {
