@@ -86,7 +86,8 @@ async function check(names: readonly string[]): Promise<void> {
   let results = new Map<string, readonly Work[]>()
   for (let attempt = 1; attempt <= ATTEMPTS && suspects.length > 0; attempt++) {
     if (attempt > 1) console.log('A count is too high. Measuring again on a new cluster.')
-    const latest = (results = await measure([...new Set(suspects.map(({ name }) => name))]))
+    // All workloads run again. One that ran alone would also pay for compiling the code that they share.
+    const latest = (results = await measure(names))
     suspects = suspects.filter(
       ({ name, unit }) => (growthPercent(name, latest.get(name)!, unit) ?? 0) > GROWTH_PERCENT_MAX,
     )
