@@ -101,7 +101,8 @@ const testingBuild = build({
 /** Reduces a source map to the table that src/cli/process/stack-traces.ts reads. */
 function lineTableOf(sourceMap) {
   const { sources, mappings } = JSON.parse(sourceMap)
-  const starts = decode(mappings).map(([first = []]) => first)
+  // The first position of an indented line only repeats the last one of the line before.
+  const starts = decode(mappings).map(([first = [], second = first]) => second)
   return JSON.stringify({
     sources: sources.map((path) => join(OUT, path)),
     indexes: starts.map(([, index = -1]) => index),
