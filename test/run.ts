@@ -13,7 +13,8 @@ import { watchTests } from './support/runner/watchdog.ts'
 const LONG_FILES = [
   /^system\/|\.solo\./,
   /^(?:bench|cli|clients|console|docs|spec|tidy)\b/,
-  /^(?:api\/conformance|api\/http\/docs|consensus\/trace|services\/insight|support\/history)\//,
+  /^api\/(?:conformance|http\/(?:admin|console|docs|lines)|kafka\/(?:admin|leaders|metadata|records\/client-rack|wire))\b/,
+  /^(?:consensus\/trace|services\/(?:insight|metadata\/placement)|support\/history)\//,
 ]
 /** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */
 const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { get, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { Served } from '../../../src/api/http/docs/served.ts'
 import { openPorts } from './support/test-ports.ts'
 import { openGateway } from './support/open-gateway.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 async function withMembers(t: TestContext, ...urls: string[]) {
   const ports = await openPorts(t)
@@ -31,7 +30,7 @@ function linksIn(page: string, path: string): string[] {
   )
 }
 
-test('every screen’s path gets the page, which browsers revalidate @long', async (t) => {
+test('every screen’s path gets the page, which browsers revalidate', async (t) => {
   const { call } = await openGateway(t)
   const page = await call('GET', '/console/')
   assert.equal(page.headers.get('content-type'), 'text/html; charset=utf-8')
@@ -46,7 +45,7 @@ test('every screen’s path gets the page, which browsers revalidate @long', asy
   assert.equal((await call('GET', '/console')).headers.get('location'), './console/')
 })
 
-test('the page’s files are small, immutable, and compressed for clients that accept it @long', async (t) => {
+test('the page’s files are small, immutable, and compressed for clients that accept it', async (t) => {
   const { call, refused, url } = await openGateway(t)
   const paths = (await call('GET', '/console/')).text.match(/\/console\/[\w-]+\.\w+/g) ?? []
   assert.ok(paths.length >= 4)
@@ -67,7 +66,7 @@ test('the page’s files are small, immutable, and compressed for clients that a
   await refused('method-not-allowed', 'POST', '/console/topics')
 })
 
-test('the page may connect to the members, and an odd URL changes neither its policy nor its markup @long', async (t) => {
+test('the page may connect to the members, and an odd URL changes neither its policy nor its markup', async (t) => {
   const odd = 'https://a;script-src/"><b>$&'
   const { call } = await openGateway(
     t,
@@ -82,7 +81,7 @@ test('the page may connect to the members, and an odd URL changes neither its po
   assert.ok(!text.includes('<b>'))
 })
 
-test('a broker accepts requests from the pages of other members @long', async (t) => {
+test('a broker accepts requests from the pages of other members', async (t) => {
   const { call, refused } = await openGateway(
     t,
     {},
@@ -94,7 +93,7 @@ test('a broker accepts requests from the pages of other members @long', async (t
     await refused('origin-not-allowed', 'GET', '/v1/topics', { headers: { Origin } })
 })
 
-test('with console: read-only, only the cluster’s own pages cannot make changes @long', async (t) => {
+test('with console: read-only, only the cluster’s own pages cannot make changes', async (t) => {
   const options = { console: 'read-only', allowedOrigins: ['https://app.example'] } as const
   const { call, refused, url } = await openGateway(
     t,
@@ -121,7 +120,7 @@ test('with console: off, the broker says how to turn it on', async (t) => {
     assert.match((await refused('not-found', 'GET', path)).hint, /--console on/)
 })
 
-test('with console: off, no public page or file names the other members @long', async (t) => {
+test('with console: off, no public page or file names the other members', async (t) => {
   const ports = await withMembers(t, 'https://one.example', 'https://two.example')
   const { call } = await openGateway(t, { console: 'off' }, ports)
   for (const path of ['/', '/docs/api', '/docs/search.json']) {
@@ -131,7 +130,7 @@ test('with console: off, no public page or file names the other members @long', 
   }
 })
 
-test('a hint has the path of the public URL, for a client that came through its proxy @long', async (t) => {
+test('a hint has the path of the public URL, for a client that came through its proxy', async (t) => {
   const { url } = await openGateway(t, {}, await withMembers(t, 'http://localhost:8000/synod'))
   const hintFor = async (host: string) => {
     const answer = await new Promise<IncomingMessage>((resolve) =>

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
-import { after } from 'node:test'
+import { after, test } from 'node:test'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import { SynodError } from '../../../src/base/errors.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { startKafkaCluster } from './support/kafka-cluster.ts'
 import { produceRequest, produceTo, recordBatch } from './support/record-batches.ts'
 
@@ -30,7 +29,7 @@ function leadFrom(broker: number, name: string): Promise<number> {
   })
 }
 
-test('the epoch rises with each leader and in a recreated topic, and no client sees a truncation @long', async () => {
+test('the epoch rises with each leader and in a recreated topic, and no client sees a truncation', async () => {
   const topic = await cluster.topic('moving')
   const first = await leadFrom(1, 'moving')
   await eventually(async () =>
@@ -56,7 +55,7 @@ test('the epoch rises with each leader and in a recreated topic, and no client s
   assert.ok((await leadFrom(2, 'moving')) > second)
 })
 
-test('a broker that turns a request away names the leader and its address @long', async (t) => {
+test('a broker that turns a request away names the leader and its address', async (t) => {
   const topic = await cluster.topic('hinted')
   const refuse = () => Promise.reject(new SynodError('draining', 'The broker is stopping.'))
   for (const method of ['append', 'read'] as const) t.mock.method(cluster.ports.log, method, refuse)
@@ -81,7 +80,7 @@ test('a broker that turns a request away names the leader and its address @long'
   })
 })
 
-test('a fetch that waited at a former leader gets no records, because its client may have asked the new one too @long', async () => {
+test('a fetch that waited at a former leader gets no records, because its client may have asked the new one too', async () => {
   const topic = await cluster.topic('twice')
   const waiting = await cluster.connect()
   const fetchWith = async (currentLeaderEpoch: number) => {
@@ -100,7 +99,7 @@ test('a fetch that waited at a former leader gets no records, because its client
   await eventually(async () => assert.deepEqual(await fetchWith(-1), [0, true]))
 })
 
-test('a stopped leader gets a successor with a higher epoch, and a partition without a majority none @long', async () => {
+test('a stopped leader gets a successor with a higher epoch, and a partition without a majority none', async () => {
   await cluster.topic('failing')
   const alone = { partitions: 1, replicationFactor: 1, replicas: [[brokerId(1)]], config: {} }
   await cluster.ports.topics.create('alone', alone, BY_OPERATOR)

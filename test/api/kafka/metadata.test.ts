@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
-import { after } from 'node:test'
+import { after, test } from 'node:test'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startKafkaCluster } from './support/kafka-cluster.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const cluster = await startKafkaCluster({ after }, 3, { autoCreateTopics: true, 'kafka.partitions': '4' })
 const startedAtMs = performance.now()
@@ -50,7 +49,7 @@ test('each version of Metadata lists all topics, and finds one by its name or it
   )
 })
 
-test('Metadata creates a topic only if the client allows that @long', async () => {
+test('Metadata creates a topic only if the client allows that', async () => {
   const ask = async (name: string, allowAutoTopicCreation: boolean) =>
     (await client.call('Metadata', { topics: [{ name }], allowAutoTopicCreation })).topics[0]!
   assert.equal((await ask('new', false)).errorCode, KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
@@ -62,7 +61,7 @@ test('Metadata creates a topic only if the client allows that @long', async () =
   assert.equal(cluster.ports.topics.known('__consumer_offsets'), undefined)
 })
 
-test('DescribeTopicPartitions pages through partitions @long', async () => {
+test('DescribeTopicPartitions pages through partitions', async () => {
   await cluster.topic('paged', 2)
   const seen: string[] = []
   let cursor = null
@@ -79,7 +78,7 @@ test('DescribeTopicPartitions pages through partitions @long', async () => {
   assert.deepEqual(seen, ['orders/0,orders/1', 'orders/2', 'paged/0', 'paged/1'])
 })
 
-test('with kafka.onlyAddress, a broker names itself as the leader of everything @long', async (t) => {
+test('with kafka.onlyAddress, a broker names itself as the leader of everything', async (t) => {
   const tunnelled = await startKafkaCluster(t, 3, {
     'kafka.onlyAddress': true,
     'kafka.advertised': 'localhost:7',
@@ -92,7 +91,7 @@ test('with kafka.onlyAddress, a broker names itself as the leader of everything 
   assert.deepEqual([controllerId, ...topics[0]!.partitions.map(({ leaderId }) => leaderId)], [2, 2, 2, 2])
 })
 
-test('other brokers take the partitions of a stopped one at once, but it stays listed for a moment @long', async () => {
+test('other brokers take the partitions of a stopped one at once, but it stays listed for a moment', async () => {
   const ask = async () => {
     const { brokers, topics } = await client.call('Metadata', { topics: [{ name: 'orders' }] })
     return { listed: brokers.map(({ nodeId }) => nodeId), partitions: topics[0]!.partitions }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import { eventually } from '../../../support/eventually.ts'
 import { fields, openCluster, openGateway, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
-test('moving a partition returns an operation and its location @long', async (t) => {
+test('moving a partition returns an operation and its location', async (t) => {
   const { api, ports } = await openCluster(t)
   await ports.topics.add('orders', 2)
   const path = '/v1/topics/orders/partitions/1/replicas'
@@ -33,7 +33,7 @@ test('moving a partition returns an operation and its location @long', async (t)
   await put({ brokers: ['1'] }, path.replace('/1/', '/9/')).expect(problem('partition-not-found'))
 })
 
-test('a broker is drained, returned to service and removed @long', async (t) => {
+test('a broker is drained, returned to service and removed', async (t) => {
   const { api } = await openCluster(t, 4)
   const drain = await api
     .post('/v1/brokers/4/drain')
@@ -52,7 +52,7 @@ test('a broker is drained, returned to service and removed @long', async (t) => 
   await api.delete('/v1/brokers/3?force=yes').expect(problem('invalid-parameter'))
 })
 
-test('operations are listed and shown, and one that has ended cannot be cancelled @long', async (t) => {
+test('operations are listed and shown, and one that has ended cannot be cancelled', async (t) => {
   const { api, ports } = await openCluster(t)
   await ports.topics.add('t', 3)
   for (const partition of [0, 1, 2])
@@ -70,7 +70,7 @@ test('operations are listed and shown, and one that has ended cannot be cancelle
   await api.post('/v1/operations/op1/cancel').expect(problem('operation-ended'))
 })
 
-test('a rebalance is shown, and then started @long', async (t) => {
+test('a rebalance is shown, and then started', async (t) => {
   const { api } = await openCluster(t)
   await api.put('/v1/topics/orders').send({ partitions: 3, replicationFactor: 1 }).expect(201)
   for (const partition of [0, 1, 2]) {
@@ -91,7 +91,7 @@ test('a rebalance is shown, and then started @long', async (t) => {
     .expect(fields({ kind: 'rebalance' }))
 })
 
-test('a recovery must name the lost brokers, unless it is a dry run @long', async (t) => {
+test('a recovery must name the lost brokers, unless it is a dry run', async (t) => {
   const { api } = await openGateway(t)
   const post = (body: object) => api.post('/v1/cluster/recovery').send(body)
   await post({ dryRun: true })

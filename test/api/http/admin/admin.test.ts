@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import { fields, openCluster, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { SUPPORTED_LEVELS } from '../../../../src/base/feature-level.ts'
 import { VERSION } from '../../../../src/base/version.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const { Request, Response } = globalThis
 
-test('PUT creates a topic and is idempotent @long', async (t) => {
+test('PUT creates a topic and is idempotent', async (t) => {
   const { api } = await openCluster(t)
   const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
   const { body, headers } = await api.put('/v1/topics/orders').send(spec).expect(201)
@@ -22,20 +22,20 @@ test('PUT creates a topic and is idempotent @long', async (t) => {
   await api.put('/v1/topics/orders').expect(200)
 })
 
-test('PUT accepts an empty body, and JSON with curl’s default content type @long', async (t) => {
+test('PUT accepts an empty body, and JSON with curl’s default content type', async (t) => {
   const { api } = await openGateway(t)
   await api.put('/v1/topics/a').expect(201)
   const { body } = await api.put('/v1/topics/b').type('form').send('{"partitions":2}')
   assert.equal(body.partitions.length, 2)
 })
 
-test('the Hono adapter keeps the global Request and Response, and accepts a non-canonical Host @long', async (t) => {
+test('the Hono adapter keeps the global Request and Response, and accepts a non-canonical Host', async (t) => {
   const { api } = await openGateway(t)
   await api.get('/livez').set('Host', '[0:0:0:0:0:0:0:1]:80').expect(200)
   assert.ok(globalThis.Request === Request && globalThis.Response === Response)
 })
 
-test('PUT reports how an existing topic differs @long', async (t) => {
+test('PUT reports how an existing topic differs', async (t) => {
   const { api } = await openWithTopic(t, { partitions: 3 })
   const differences = [{ field: 'partitions', actual: 3, asked: 2 }]
   await api
@@ -44,7 +44,7 @@ test('PUT reports how an existing topic differs @long', async (t) => {
     .expect(problem('topic-config-differs', { differences }))
 })
 
-test('invalid bodies are rejected with a pointer to each error @long', async (t) => {
+test('invalid bodies are rejected with a pointer to each error', async (t) => {
   const { api, ports } = await openGateway(t)
   const put = (code: ErrorCode, body: string, more = {}) =>
     api.put('/v1/topics/x').type('json').send(body).expect(problem(code, more))
@@ -81,7 +81,7 @@ test('GET shows a topic, and suggests a similar name for a missing one', async (
   await api.get('/v1/topics/ordes').expect(problem('topic-not-found', { suggestion: 'orders' }))
 })
 
-test('PATCH changes the given fields and honours If-Match @long', async (t) => {
+test('PATCH changes the given fields and honours If-Match', async (t) => {
   const { api, ports } = await openGateway(t)
   const { id } = await ports.topics.add('t', 2, { minInSync: 1 })
   const patch = (change: object) =>
@@ -99,7 +99,7 @@ test('PATCH changes the given fields and honours If-Match @long', async (t) => {
   await api.patch('/v1/topics/u').send({}).expect(problem('topic-not-found'))
 })
 
-test('DELETE removes a topic and honours If-Match @long', async (t) => {
+test('DELETE removes a topic and honours If-Match', async (t) => {
   const { api } = await openWithTopic(t)
   const { id } = (await api.get('/v1/topics/t')).body
   await api.delete('/v1/topics/t').set('If-Match', `"${id}-9"`).expect(problem('etag-mismatch'))
@@ -107,7 +107,7 @@ test('DELETE removes a topic and honours If-Match @long', async (t) => {
   await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
 })
 
-test('topics are listed in pages, sorted by name @long', async (t) => {
+test('topics are listed in pages, sorted by name', async (t) => {
   const { api, ports } = await openGateway(t)
   for (const name of ['b', 'a1', 'a3', 'a2', 'c']) await ports.topics.add(name)
   const names = (items: { name: string }[]) => items.map(({ name }) => name)
@@ -121,7 +121,7 @@ test('topics are listed in pages, sorted by name @long', async (t) => {
   await api.get('/v1/topics?perfix=a').expect(problem('unknown-parameter'))
 })
 
-test('the offsets endpoint returns both ends and resolves a position @long', async (t) => {
+test('the offsets endpoint returns both ends and resolves a position', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 5; index++) await ports.log.put(topic, 0, [{ value: 'x' }])
   await ports.log.trim(topic, 0, 2)
@@ -142,7 +142,7 @@ test('the Paxos state is shown with broker ids as strings', async (t) => {
   await api.get('/v1/topics/t/partitions/0/paxos').expect(fields(state))
 })
 
-test('a partition’s leader is moved to another replica @long', async (t) => {
+test('a partition’s leader is moved to another replica', async (t) => {
   const { api, ports } = await openCluster(t)
   await ports.topics.add('orders', 3)
   const path = '/v1/topics/orders/partitions/1/leader'
@@ -161,7 +161,7 @@ test('a partition’s leader is moved to another replica @long', async (t) => {
   await refuse('partition-not-found', '{"broker":"2"}', '/v1/topics/orders/partitions/7/leader')
 })
 
-test('the cluster and its brokers are shown @long', async (t) => {
+test('the cluster and its brokers are shown', async (t) => {
   const { api, ports } = await openCluster(t)
   const id = ports.cluster.clusterId
   await api.get('/v1/cluster').expect({
@@ -210,7 +210,7 @@ test('probes and metrics respond', async (t) => {
   await api.get('/metrics').expect('synod_up 1\n')
 })
 
-test('the API documents are served, with the broker’s version @long', async (t) => {
+test('the API documents are served, with the broker’s version', async (t) => {
   const { api } = await openGateway(t)
   await api.get('/openapi.json').expect(fields({ openapi: '3.1.0' }))
   await api.get('/asyncapi.json').expect(fields({ asyncapi: '3.0.0' }))
@@ -218,7 +218,7 @@ test('the API documents are served, with the broker’s version @long', async (t
   await api.get('/docs/api').expect(new RegExp(`^# Synod API ${VERSION}\n`))
 })
 
-test('trimming a partition returns the new log start @long', async (t) => {
+test('trimming a partition returns the new log start', async (t) => {
   const { api, ports } = await openGateway(t)
   const topic = await ports.topics.add('orders', 2)
   for (let count = 0; count < 9; count++) await ports.log.put(topic, 1, [{ value: 'x' }])

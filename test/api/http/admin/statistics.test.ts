@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 
 import { startGroupBroker } from '../groups/group-broker.ts'
 import { checkedApi, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0)
 const namesOf = (items: { name: string }[]) => items.map(({ name }) => name)
 
-test('statistics over HTTP @long', async (t) => {
+test('statistics over HTTP', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
   for (const counts of [[2, 3], [40], [0], [0]]) await scene(counts)
   const get = async (path: string) => (await api.get(path).expect(200)).body

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
 import { SynodError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openWithTopic, rawConnection, type OpenGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const LINES = '/v1/topics/t/lines'
 const GZIP = { 'Content-Encoding': 'gzip' }
@@ -38,7 +38,7 @@ async function recordsOf({ api }: OpenGateway, partition = 0): Promise<ReadRecor
   }
 }
 
-test('the content type decides which lines are JSON, and no line is rejected @long', async (t) => {
+test('the content type decides which lines are JSON, and no line is rejected', async (t) => {
   const opened = await openWithTopic(t)
   const body = Buffer.concat([Buffer.from('{"a":1}\n12\n{"a":\n'), Buffer.of(0xff)])
   for (const request of [typed('application/x-ndjson', body), sent(body), typed('text/plain', body)]) {
@@ -52,7 +52,7 @@ test('the content type decides which lines are JSON, and no line is rejected @lo
   ])
 })
 
-test('the elements of a compressed array are kept byte for byte, with the request’s trace @long', async (t) => {
+test('the elements of a compressed array are kept byte for byte, with the request’s trace', async (t) => {
   const { call } = await openWithTopic(t)
   const value = '{ "big": 12345678901234567890,\n "b":1.10 }'
   const headers = { ...GZIP, 'Content-Type': 'application/json', traceparent: TRACE }
@@ -61,7 +61,7 @@ test('the elements of a compressed array are kept byte for byte, with the reques
   assert.deepEqual([read.text, read.headers.get('traceparent')], [value, TRACE])
 })
 
-test('lines keep their order per key, and those without a key stay together @long', async (t) => {
+test('lines keep their order per key, and those without a key stay together', async (t) => {
   const opened = await openWithTopic(t, { partitions: 3 })
   const body = numbered(3_500).replaceAll('"host":"h0",', '')
   await opened.call('POST', `${LINES}?key=/host`, sent(body))
@@ -81,7 +81,7 @@ test('lines keep their order per key, and those without a key stay together @lon
   assert.deepEqual(new Set(opened.ports.log.appends.map(({ partition }) => partition)), new Set([2]))
 })
 
-test('a line that is too long is stored in pieces, which join to the line @long', async (t) => {
+test('a line that is too long is stored in pieces, which join to the line', async (t) => {
   const opened = await openWithTopic(t)
   await opened.ports.topics.change('t', { maxRecordBytes: 1_000 })
   const long = `{"host":"h0","message":"${'é€'.repeat(500)}"}`
@@ -103,7 +103,7 @@ test('a line that is too long is stored in pieces, which join to the line @long'
   )
 })
 
-test('the pieces of a line do not repeat a key that would fill most of each @long', async (t) => {
+test('the pieces of a line do not repeat a key that would fill most of each', async (t) => {
   const opened = await openWithTopic(t)
   await opened.ports.topics.change('t', { maxRecordBytes: 1_000 })
   const long = JSON.stringify({ host: 'h'.repeat(700), message: 'm'.repeat(2_000) })
@@ -114,7 +114,7 @@ test('the pieces of a line do not repeat a key that would fill most of each @lon
   )
 })
 
-test('a retry with the Idempotency-Key stores only what is missing, whatever its compression and trace @long', async (t) => {
+test('a retry with the Idempotency-Key stores only what is missing, whatever its compression and trace', async (t) => {
   const opened = await openWithTopic(t, { partitions: 3 })
   const { call, refused, ports } = opened
   const [path, body, key] = [`${LINES}?key=/host`, `${numbered(2_500)}\nplain`, { 'Idempotency-Key': 'k' }]
@@ -135,7 +135,7 @@ test('a retry with the Idempotency-Key stores only what is missing, whatever its
   assert.equal(stored.flat().length, 2_501)
 })
 
-test('every error that may pass is a 503, and says whether lines were stored @long', async (t) => {
+test('every error that may pass is a 503, and says whether lines were stored', async (t) => {
   const { refused, ports } = await openWithTopic(t)
   for (const code of ['topic-full', 'disk-full', 'outcome-unknown', 'no-quorum'] satisfies ErrorCode[]) {
     ports.log.appends.length = 0
@@ -161,7 +161,7 @@ test('every error that may pass is a 503, and says whether lines were stored @lo
   assert.deepEqual([status, accepted, sideEffects, retryAfterMs], [503, 0, 'none', 1_000])
 })
 
-test('a request that is rejected for its own fault stores nothing @long', async (t) => {
+test('a request that is rejected for its own fault stores nothing', async (t) => {
   const { refused, call, ports } = await openWithTopic(t)
   await refused('batch-too-large', 'POST', LINES, sent('a\n'.repeat(250_001)))
   await refused('batch-too-large', 'POST', LINES, sent('a\n'.repeat(3_000), { 'ce-id': 'x'.repeat(8_000) }))
@@ -190,7 +190,7 @@ test('a request that is rejected for its own fault stores nothing @long', async 
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('the broker stops between two batches when the connection breaks @long', async (t) => {
+test('the broker stops between two batches when the connection breaks', async (t) => {
   const { port, call, ports, gateway } = await openWithTopic(t)
   const { socket } = await rawConnection(t, port)
   ports.log.beforeAppend = async () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { KeyPointer } from '../../../../src/api/http/lines/key-pointer.ts'
 import { splitBody, type LinesFormat } from '../../../../src/api/http/lines/split-body.ts'
-import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const split = (body: string, format: LinesFormat) => Array.from(splitBody(Buffer.from(body), format), String)
 const keyOf = (pointer: string, line: string) => new KeyPointer(pointer).keyOf(Buffer.from(line))
@@ -44,7 +44,7 @@ test('JSON is split into lines from its first fault on', () => {
     assert.deepEqual(split(line, 'json'), [line])
 })
 
-test('no body loses anything but separators @scaled', () => {
+test('no body loses anything but separators', () => {
   const withoutSeparators = (text: string) => text.replaceAll(/[\s[\],]/g, '')
   const body = fc.string({
     unit: fc.constantFrom(...'[]{}",:\\ \r\n1aé'.split(''), '"a"', 'true'),
@@ -55,7 +55,7 @@ test('no body loses anything but separators @scaled', () => {
       assert.equal(withoutSeparators(split(text, format).join('')), withoutSeparators(text))
       keyOf('/a/0', text)
     }),
-    { numRuns: scaled(2_000) },
+    { numRuns: 2_000 },
   )
 })
 
@@ -69,7 +69,7 @@ test('a pointer finds strings, numbers and booleans', () => {
   assert.equal(keyOf('/a', '{"a":"before the fault","b":'), 'before the fault')
 })
 
-test('a name matches in each of its spellings, and no other name does @scaled', () => {
+test('a name matches in each of its spellings, and no other name does', () => {
   const name = fc.string({
     unit: fc.constantFrom('a', 'n', 'u', 'é', '😀', '"', '\\', '\n', '\b'),
     maxLength: 3,
@@ -82,7 +82,7 @@ test('a name matches in each of its spellings, and no other name does @scaled', 
         for (const source of [JSON.stringify(given), `"${escaped(given)}"`])
           assert.equal(keyOf(`/${wanted}`, `{${source}:1}`), given === wanted ? '1' : undefined)
     }),
-    { numRuns: scaled(1_000) },
+    { numRuns: 1_000 },
   )
 })
 

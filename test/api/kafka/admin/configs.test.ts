@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { TOPIC_CONFIGS } from '../../../../src/api/kafka/admin/topic-config-table.ts'
 import { produceRulesOf } from '../../../../src/api/kafka/admin/topic-config.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
@@ -8,7 +9,6 @@ import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster, other } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
@@ -37,7 +37,7 @@ async function described(resourceName: string, which: 'set' | 'all' = 'set') {
   return Object.fromEntries(wanted.map(({ name, value }) => [name, value]))
 }
 
-test('a setting takes effect within Synod’s bounds, and is reported back as it was set @long', async () => {
+test('a setting takes effect within Synod’s bounds, and is reported back as it was set', async () => {
   const { config: defaults } = await cluster.topic('mapped')
   const retentionFrom = 'timestamp'
   const cases: [string, string, Partial<TopicConfig>][] = [
@@ -74,7 +74,7 @@ test('a setting takes effect within Synod’s bounds, and is reported back as it
   }
 })
 
-test('max.compaction.lag.ms counts from the append, whichever lag is set first @long', async () => {
+test('max.compaction.lag.ms counts from the append, whichever lag is set first', async () => {
   await cluster.topic('lags')
   await edit('lags', 'max.compaction.lag.ms', '60000')
   await edit('lags', 'min.compaction.lag.ms', '20000')
@@ -102,7 +102,7 @@ test('Kafka clients see what HTTP clients have set, and leave alone what they ca
   assert.deepEqual([batchBytesMax, usesAppendTime], [1_048_588, true])
 })
 
-test('lists grow and shrink, and an invalid edit changes nothing @long', async () => {
+test('lists grow and shrink, and an invalid edit changes nothing', async () => {
   await cluster.topic('lists')
   await edit('lists', 'cleanup.policy', ' compact', APPEND)
   assert.equal(configOf('lists').cleanup, 'compact-delete')
@@ -127,7 +127,7 @@ test('lists grow and shrink, and an invalid edit changes nothing @long', async (
   assert.equal(await edit('missing', 'flush.ms', '1'), KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('concurrent edits at different brokers all hold @long', async () => {
+test('concurrent edits at different brokers all hold', async () => {
   await cluster.topic('busy')
   const names = ['flush.ms', 'segment.ms', 'flush.messages', 'segment.jitter.ms', 'file.delete.delay.ms']
   const codes = names.map(async (name, index) =>
@@ -137,7 +137,7 @@ test('concurrent edits at different brokers all hold @long', async () => {
   assert.deepEqual(Object.keys(await described('busy')).sort(), names.toSorted())
 })
 
-test('all brokers obey a change as soon as it has its response, by either protocol @long', async (t) => {
+test('all brokers obey a change as soon as it has its response, by either protocol', async (t) => {
   await cluster.topic('obeyed')
   const send = async (method: string, url: string, body: object) => {
     const headers = { 'content-type': 'application/json' }
@@ -171,7 +171,7 @@ test('all brokers obey a change as soon as it has its response, by either protoc
   }
 })
 
-test('kafkajs replaces all settings at once, unless it only validates @long', async (t) => {
+test('kafkajs replaces all settings at once, unless it only validates', async (t) => {
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
   await cluster.topic('replaced', 1, { retentionMs: 5_000 })
@@ -212,7 +212,7 @@ test('a broker shows its settings, and changes none', async () => {
   assert.ok(['2/listed', '4/1', '4/3'].every((name) => names.includes(name)))
 })
 
-test('min.insync.replicas above a majority makes a producer wait for all replicas @long', async (t) => {
+test('min.insync.replicas above a majority makes a producer wait for all replicas', async (t) => {
   const topic = await cluster.topic('strict')
   const append = t.mock.method(cluster.ports.log, 'append')
   for (const value of ['2', '3']) {

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { loadConfig } from '../../../../src/broker/config/config.ts'
 import { within } from '../../../support/eventually.ts'
-import { test } from '../../../support/runner/tiers.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { WireProducer } from '../support/wire-producer.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 
-test('a broker’s settings give new topics their defaults, and bound transactions @long', async (t) => {
+test('a broker’s settings give new topics their defaults, and bound transactions', async (t) => {
   const cluster = await startKafkaCluster(t, 1, {
     autoCreateTopics: true,
     'kafka.topicDefaults': 'retention.ms=604800000 message.timestamp.type=LogAppendTime',

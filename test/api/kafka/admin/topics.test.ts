@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { client, cluster } from './cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 type Asked = Sparse<Request<'CreateTopics'>['topics'][number]>
 
@@ -18,7 +18,7 @@ async function create(topic: Asked, validateOnly = false) {
   return (await client.call('CreateTopics', { topics, validateOnly })).topics[0]!
 }
 
-test('kafkajs creates, grows and deletes a topic @long', async (t) => {
+test('kafkajs creates, grows and deletes a topic', async (t) => {
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
   const topics = [{ topic: 'orders', numPartitions: 2, replicationFactor: 2 }]
@@ -34,7 +34,7 @@ test('kafkajs creates, grows and deletes a topic @long', async (t) => {
   assert.ok(!(await admin.listTopics()).includes('orders'))
 })
 
-test('every broker knows a change before its response is sent @long', async () => {
+test('every broker knows a change before its response is sent', async () => {
   const everywhere = () => cluster.brokers.map(({ ports }) => ports.topics.known('seen')?.partitions.length)
   for (const index of [0, 1, 2]) {
     const at = await cluster.connect(index)
@@ -47,7 +47,7 @@ test('every broker knows a change before its response is sent @long', async () =
   }
 })
 
-test('−1 means the defaults, settings without effect are accepted, and the response has what the topic got @long', async () => {
+test('−1 means the defaults, settings without effect are accepted, and the response has what the topic got', async () => {
   const created = await create({ name: 'plain', configs: [{ name: 'flush.ms', value: '1000' }] })
   assert.deepEqual(
     [created.errorCode, created.errorMessage, created.numPartitions, created.replicationFactor],
@@ -62,12 +62,12 @@ test('−1 means the defaults, settings without effect are accepted, and the res
   assert.equal(topics[0]!.topicId, created.topicId)
 })
 
-test('the names that Kafka’s tools choose are valid @long', async () => {
+test('the names that Kafka’s tools choose are valid', async () => {
   for (const name of ['x'.repeat(249), '__transaction_state', '_schemas', 'mm2-offsets.a.internal'])
     assert.equal((await create({ name, numPartitions: 1, replicationFactor: 1 })).errorCode, 0, name)
 })
 
-test('a client may choose the brokers, also of added partitions, and two replicas get a third @long', async () => {
+test('a client may choose the brokers, also of added partitions, and two replicas get a third', async () => {
   assert.equal(
     (await create({ name: 'placed', assignments: assigned([3, 1], [2, 3]).toReversed() })).errorCode,
     0,
@@ -82,7 +82,7 @@ test('a client may choose the brokers, also of added partitions, and two replica
   ])
 })
 
-test('a request that cannot be met gets Kafka’s error, with and without validateOnly @long', async () => {
+test('a request that cannot be met gets Kafka’s error, with and without validateOnly', async () => {
   await cluster.topic('taken')
   const cases: [Asked, keyof typeof KAFKA_ERROR][] = [
     [{ name: 'taken' }, 'TOPIC_ALREADY_EXISTS'],
@@ -113,7 +113,7 @@ test('a request that cannot be met gets Kafka’s error, with and without valida
   assert.equal(known('never'), undefined)
 })
 
-test('partitions are only added, and validateOnly adds none @long', async () => {
+test('partitions are only added, and validateOnly adds none', async () => {
   await cluster.topic('two', 2)
   await cluster.topic('indexed', 1, { keyIndex: true })
   const grow = async (name: string, count: number, validateOnly: boolean, lists?: number[][]) => {
@@ -154,7 +154,7 @@ test('an id deletes only the topic that has it', async () => {
   assert.ok(known('reborn'))
 })
 
-test('each topic of a request has its own outcome, and one that is named many times is not created @long', async () => {
+test('each topic of a request has its own outcome, and one that is named many times is not created', async () => {
   const names = [...Array<string>(4_000).fill('twice'), ...'abcdefghij'.split(''), '!']
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }))
   const response = await client.call('CreateTopics', { topics })
@@ -185,7 +185,7 @@ test('leaders return to their preferred brokers', async () => {
   assert.equal(leader(), preferred)
 })
 
-test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs @long', async () => {
+test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs', async () => {
   await create({ name: 'sized', assignments: assigned([1], [2], [1]) })
   const body = 'x'.repeat(10_000)
   assert.ok((await fetch(`${cluster.url}/v1/topics/sized/records?partition=2`, { method: 'POST', body })).ok)
@@ -220,7 +220,7 @@ test('user interfaces get the sizes of a broker’s replicas, the quorum, and an
   assert.deepEqual((await client.call('DescribeUserScramCredentials', { users: null })).results, [])
 })
 
-test('a reassignment moves replicas, is listed while it waits, and can be cancelled @long', async (t) => {
+test('a reassignment moves replicas, is listed while it waits, and can be cancelled', async (t) => {
   const own = await startKafkaCluster(t, 3)
   const at = await own.connect()
   const placed = () => own.ports.topics.known('moved')!.partitions[0]!.replicas

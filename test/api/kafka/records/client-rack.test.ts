@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
-import { after } from 'node:test'
+import { after, test } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
-import { test } from '../../../support/runner/tiers.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 
@@ -22,7 +21,7 @@ async function answerOf(broker: number, rackId: string): Promise<string[] | numb
 }
 
 test(
-  'each broker sends a consumer to the replica in its rack at once, and serves an unknown rack itself @long',
+  'each broker sends a consumer to the replica in its rack at once, and serves an unknown rack itself',
   { timeout: 50_000 },
   async () => {
     await eventually(async () => {
@@ -35,7 +34,7 @@ test(
   },
 )
 
-test('no consumer is sent to a stopped replica @long', async () => {
+test('no consumer is sent to a stopped replica', async () => {
   await cluster.brokers[2]!.stop()
   for (const broker of [1, 2])
     await eventually(async () => assert.deepEqual(await answerOf(broker, 'zone-3'), ['a']))

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { WireReader } from '../../../../src/api/kafka/wire/cursors.ts'
 import { FrameSplitter } from '../../../../src/api/kafka/wire/frame-splitter.ts'
 import { MessageCodec, readFrameHead } from '../../../../src/api/kafka/wire/messages.ts'
@@ -6,7 +7,6 @@ import { MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
 import { Random } from '../../../support/random.ts'
 import { frameOf } from '../support/wire-client.ts'
 import { messageKinds, randomMessage, type MessageKind } from './random-messages.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const HEAD = { key: 1, version: 2, correlationId: 3, clientId: 'c' }
 
@@ -30,7 +30,7 @@ function only(given: unknown, decoded: unknown): unknown {
   )
 }
 
-test('every version of every message is read as it was written @long', () => {
+test('every version of every message is read as it was written', () => {
   const random = new Random(1)
   for (const kind of messageKinds())
     for (const message of [{}, randomMessage(random, kind), randomMessage(random, kind)]) {
@@ -40,7 +40,7 @@ test('every version of every message is read as it was written @long', () => {
     }
 })
 
-test('a damaged or truncated message is read, or rejected as malformed @long', () => {
+test('a damaged or truncated message is read, or rejected as malformed', () => {
   const random = new Random(2)
   let rejectedCount = 0
   for (const kind of messageKinds()) {
@@ -72,7 +72,7 @@ test('"no limit" survives as 2^63−1', () => {
   assert.equal(frame.readBigInt64BE(frame.length - 8), 2n ** 63n - 1n)
 })
 
-test('frames are found wherever the chunks end @long', () => {
+test('frames are found wherever the chunks end', () => {
   const random = new Random(3)
   const frames = Array.from({ length: 200 }, (_, index) => Buffer.alloc(random.pick([0, 1, 5, 3_000]), index))
   const bytes = Buffer.concat(
@@ -88,7 +88,7 @@ test('frames are found wherever the chunks end @long', () => {
   assert.equal(splitter.byteCount, 0)
 })
 
-test('a response repeats a long error message only for its first parts @long', () => {
+test('a response repeats a long error message only for its first parts', () => {
   const partitions = Array(65_000).fill({ errorCode: 29, errorMessage: 'x'.repeat(2_000) })
   const codec = MessageCodec.of('DescribeProducers', 'response', 0)
   const frame = Buffer.concat(codec.write({}, { topics: [{ partitions }] }))

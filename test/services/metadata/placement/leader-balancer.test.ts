@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import {
   LeaderBalancer,
   type BalanceOptions,
@@ -10,7 +11,6 @@ import { brokerId, groupId, type BrokerId, type GroupId } from '../../../../src/
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const ON = { config: { leaderBalance: 'on' } } as const
 
@@ -28,7 +28,7 @@ function preferredCount(cluster: TestCluster, topic: Topic): number {
   ).length
 }
 
-test('a broker that returned leads its partitions again after a minute, and no request fails @long', async (t) => {
+test('a broker that returned leads its partitions again after a minute, and no request fails', async (t) => {
   const cluster = await TestCluster.start(t, ON)
   const topic = await cluster.topic('orders', {}, 12)
   await cluster.kill(3)
@@ -45,7 +45,7 @@ test('a broker that returned leads its partitions again after a minute, and no r
   assert.equal(Number(receipt.leader), 3)
 })
 
-test('another controller goes on where one died @long', async (t) => {
+test('another controller goes on where one died', async (t) => {
   const cluster = await TestCluster.start(t, { ...ON, size: 5 })
   const topic = await cluster.topic('orders', {}, 10)
   const controller = cluster.ports(1).cluster.controller()!
@@ -61,7 +61,7 @@ test('another controller goes on where one died @long', async (t) => {
   )
 })
 
-test('where the balance is off leaders stay where they are @long', async (t) => {
+test('where the balance is off leaders stay where they are', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)
   await restart(cluster, 3)
@@ -134,7 +134,7 @@ test('one failing transfer does not block the others', async () => {
   assert.deepEqual([...left], [3])
 })
 
-test('a broker whose disk answers slowly gets nothing back while it is written to @long', async (t) => {
+test('a broker whose disk answers slowly gets nothing back while it is written to', async (t) => {
   const cluster = await TestCluster.start(t, ON)
   const topic = await cluster.topic('orders', {}, 3)
   const { partition } = topic.partitions.find(({ replicas }) => replicas[0] === 3)!
@@ -162,7 +162,7 @@ test('a broker whose disk answers slowly gets nothing back while it is written t
   await cluster.finish(producing)
 })
 
-test('a broker whose disk has room only now and then gets nothing back @long', async (t) => {
+test('a broker whose disk has room only now and then gets nothing back', async (t) => {
   const cluster = await TestCluster.start(t, ON)
   const topic = await cluster.topic('orders', {}, 6)
   await cluster.pass(65_000)

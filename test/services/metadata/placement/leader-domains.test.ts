@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { brokerId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { place } from '../../../../src/services/metadata/placement/placement.ts'
 import { TestCluster } from '../../../support/cluster.ts'
-import { test } from '../../../support/runner/tiers.ts'
 
 const domains = ['a', 'b', 'c']
 
@@ -27,7 +27,7 @@ test('new partitions have a replica in each leader domain, and their leaders eve
   assert.ok(placed.every((replicas) => replicas.includes(brokerId(6))))
 })
 
-test('leaders follow leaderDomains: to the first, to the second while that is down, and back @long', async (t) => {
+test('leaders follow leaderDomains: to the first, to the second while that is down, and back', async (t) => {
   const cluster = await TestCluster.start(t, { domains, config: { leaderBalance: 'on' } })
   const topic = await cluster.topic('orders', { leaderDomains: 'a' }, 4)
   const isLedBy = (id: number) => () => {
@@ -57,7 +57,7 @@ test('a failure domain without a broker is refused, with the known ones', async 
   }
 })
 
-test('a broker that missed the creation of a topic and the new order of its replicas catches up @long', async (t) => {
+test('a broker that missed the creation of a topic and the new order of its replicas catches up', async (t) => {
   const cluster = await TestCluster.start(t, { domains })
   await cluster.kill(3)
   await cluster.pass(3_000)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, type BrokerId } from '../../../../src/base/ids.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { place, type BrokerLoad } from '../../../../src/services/metadata/placement/placement.ts'
 import { pluck } from '../../../support/lists.ts'
-import { scaled, test } from '../../../support/runner/tiers.ts'
 
 function broker(id: number, failureDomain: string, replicaCount = 0, leaderCount = 0): BrokerLoad {
   return { id: brokerId(id), failureDomain, replicaCount, leaderCount }
@@ -74,7 +74,7 @@ test('replicas are on different brokers, in as many failure domains as there can
   )
 })
 
-test('a fresh cluster with equal domains carries replicas and leaders evenly, within one @scaled', () => {
+test('a fresh cluster with equal domains carries replicas and leaders evenly, within one', () => {
   const shape = fc.record({ domainCount: oneTo(5), size: oneTo(4) })
   fc.assert(
     fc.property(shape, oneTo(60), fc.nat(6), seed, ({ domainCount, size }, partitionCount, factor, with_) => {
@@ -84,7 +84,7 @@ test('a fresh cluster with equal domains carries replicas and leaders evenly, wi
       assert.ok(spread(countBy(placed.flat(), brokers)) <= 1, 'replicas')
       assert.ok(spread(countBy(pluck(placed, 0), brokers)) <= 1, 'leaders')
     }),
-    { numRuns: scaled(300) },
+    { numRuns: 300 },
   )
 })
 
