@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
+import { sleep } from '../../../src/base/time/clock.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { timeSpan } from '../../../src/services/insight/time-search.ts'
+import { PageCache } from '../../../src/services/log/batches/page-cache.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
 import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
-import type { TestCluster } from '../../support/cluster.ts'
+import { readAll, type TestCluster } from '../../support/cluster.ts'
 import { keysAt, write } from './keyed-records.ts'
 import { test } from '../../support/runner/tiers.ts'
 
@@ -40,6 +42,30 @@ test('one read returns the survivors and the newer records, and a tombstone stay
   assert.equal(await keysAt(cluster, follower, topic), '1: 3:a 5:c 6:b')
   await cluster.pass(6_000)
   assert.equal(await keysAt(cluster, follower, topic), '1: 3:a 6:b')
+})
+
+test('a read of several survivors succeeds although the next round ends meanwhile', async (t) => {
+  const { cluster, topic, leader } = await withTopic(t, { size: 1 }, OFTEN)
+  for (const key of ['a', 'a', 'b']) await write(cluster, topic, `${key}=${CHUNK.repeat(3)}`)
+  await cluster.pass(3_000)
+  const { store } = cluster.broker(leader)
+  const { group, paxos } = partitionOn(cluster, leader, topic).replica
+  // The store still has the entries of the former round, as it does until its trim is durable.
+  const entries = await store.readEntries(group, paxos.logStart.slot, paxos.commit, Infinity)
+  const read = store.readEntries.bind(store)
+  let delayMs = 3_000
+  t.mock.method(store, 'readEntries', async (...call: Parameters<typeof read>) => {
+    const kept = entries.filter((entry) => entry.slot === call[1] && entry.slot === call[2])
+    if (kept.length === 0) return read(...call)
+    const waiting = sleep(cluster.clock, delayMs)
+    delayMs = 0
+    return waiting.then(() => kept)
+  })
+  t.mock.method(PageCache.prototype, 'find', () => undefined)
+  const reading = cluster.ports(leader).log.read({ ...readAll(topic), bytesMax: 4 * MIB })
+  await write(cluster, topic, 'c=1', 'c=2')
+  const { batches, nextOffset } = await cluster.finish(reading)
+  assert.deepEqual([batches[0]?.baseOffset, nextOffset], [1, 2])
 })
 
 test('records younger than compactAfterMs stay, and survivors are found by their own times @long', async (t) => {

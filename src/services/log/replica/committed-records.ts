@@ -193,6 +193,8 @@ export class CommittedRecords {
     let index = rounds.indexAt(from)
     for (; index < survivors.length && limitsAfter(batches, from, limits) !== undefined; index++) {
       if (batches.length > 0 && limits.signal?.aborted === true) break
+      // The reader continues with the survivors of the new round.
+      if (rounds.state.active.slot !== state.active.slot) break
       batches.push(await this.#survivorBatch(survivors[index]!, limits))
     }
     return { batches, nextOffset: survivors[index]?.baseOffset ?? state.active.below }
