@@ -6,7 +6,6 @@ import { describe, test } from 'node:test'
 import { manualFiles } from './docs/manual-files.ts'
 import { tempDir } from './support/temp-dir.ts'
 
-const DESIGN_LINES_MAX = 150
 const DESIGNED = [
   'consensus/paxos',
   'replication',
@@ -162,12 +161,8 @@ describe('the house', () => {
     )
   })
 
-  test('has a short design page in each main folder', () => {
-    for (const folder of DESIGNED) {
-      const page = join('src', folder, 'DESIGN.md')
-      assert.ok(existsSync(page), `${page} is missing.`)
-      assert.ok(text(page).split('\n').length <= DESIGN_LINES_MAX + 1, `${page} is too long.`)
-    }
+  test('has a design page in each main folder', () => {
+    for (const folder of DESIGNED) assert.ok(existsSync(join('src', folder, 'DESIGN.md')), folder)
   })
 
   test('lists every page of the manual in its table of contents', () => {

@@ -52,7 +52,7 @@ test('two clusters below two paths of one proxy', WITH_BROWSER, async (t) => {
   await t.test('a login at the other cluster does not end this one', async () => {
     await page.goto(`${proxy.origin}/us/console`)
     await logIn(us.admin.key)
-    assert.match(await page.title(), /^dev-\w{4} · /)
+    assert.match(await page.title(), /^cluster-\w{4} · /)
     await page.goto(`${base}/console/topics/flights`)
     await page.getByRole('button', { name: 'ops' }).waitFor()
   })
