@@ -23,7 +23,7 @@ test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t)
   const name = 'production-europe-west-payments-primary1'
 
   await t.test('the name is set in the header, and fits every width', async () => {
-    await page.getByRole('button', { name: /^Cluster dev-/ }).click()
+    await page.getByRole('button', { name: /^Cluster cluster-/ }).click()
     await page.keyboard.type(name)
     assert.deepEqual(await accessibilityFindings(page), [])
     await page.keyboard.press('Enter')
