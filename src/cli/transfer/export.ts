@@ -82,15 +82,21 @@ async function planExport(topic: Schemas['Topic'], options: ExportOptions): Prom
       return page.lines[0]?.record.offset ?? page.nextOffset
     }
     const listed = parseOffsets(position)
-    const at = listed === undefined ? position : String(listed.get(partition) ?? ifUnlisted)
+    const at = listed === undefined ? position : ifUnlisted
     const query = { at, consistency: options.local === true ? 'local' : 'linearizable' } as const
-    return resolveOffset(options.cluster, { topic: topic.name, partition }, query)
+    return listed?.get(partition) ?? resolveOffset(options.cluster, { topic: topic.name, partition }, query)
   }
   const ranges: ExportRange[] = []
   const all = topic.partitions.map(({ partition }) => partition)
   for (const partition of options.partition === undefined ? all : [options.partition]) {
     const nextOffset = await offsetOf(partition, options.from, 'earliest')
     const untilOffset = await offsetOf(partition, options.until, 'latest')
+    // A stream would wait for an offset that does not exist yet.
+    const end = options.until === 'latest' ? untilOffset : await offsetOf(partition, 'latest', 'latest')
+    if (untilOffset > end)
+      throw new CommandError(EXIT.tryAgain, `Partition ${partition} of ${topic.name} ends at ${end}.`, {
+        hint: `It has no records up to offset ${untilOffset} yet. Choose a lower --until, or leave it out.`,
+      })
     ranges.push({ partition, nextOffset, untilOffset: Math.max(nextOffset, untilOffset) })
   }
   return { topic: topic.name, topicId: topic.id, term: historyOf(topic).term, selection, ranges, bytes: 0 }

@@ -37,6 +37,7 @@ test('synod topic export', async (t) => {
     assert.equal(await run('--partition', '1', '--from', '1'), '')
     assert.ok(proxy.requests.some(({ path }) => path.includes('consistency=linearizable')))
     await assert.rejects(run('--from', '0@x'), { exitCode: EXIT.usage })
+    await assert.rejects(run('--until', '0@4'), /ends at 3/)
     proxy.fault = async ({ path }) =>
       void (path.includes('/stream') && (await put({ partition: 1, text: 'late' })))
     assert.deepEqual(placesIn(await run()), ['0@0', '0@1', '0@2', '1@0'])
