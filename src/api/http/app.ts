@@ -66,6 +66,8 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const { route } = endpoint
   const paramNames = paramNamesOf(route)
   const admit: MiddlewareHandler<Env> = ({ req, env }, next) => {
+    // The fast path has no response object, so its handlers return these headers with their own.
+    if (!('hasFastPath' in endpoint)) setCommonHeaders(env.outgoing, env)
     const params = paramNames.map((name) => req.param(name) ?? '')
     return steps.admit(env, params)?.then(() => steps.read(env, next)) ?? steps.read(env, next)
   }
@@ -144,6 +146,7 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
       )
     // A CORS preflight never has credentials, so apply the rate limit for unauthenticated callers.
     await paceUnauthenticated(env.service, env)
+    setCommonHeaders(env.outgoing, env)
     sendOptions(env.incoming, env.outgoing, allow)
     return ALREADY_SENT
   }
@@ -153,7 +156,6 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
 export function serve(app: App, exchange: Exchange): Promise<void> {
   const { incoming, outgoing, path } = exchange
   checkPath(path)
-  setCommonHeaders(outgoing, exchange)
   return new Promise((resolve, reject) => {
     // Give Hono's Node adapter a dummy URL and Host. It would reject a valid but non-canonical Host, and its URL is never used.
     const { url, headers } = incoming

@@ -163,6 +163,8 @@ test('no page can embed a record, or run it as a script or a style @long', async
   const { api, ports } = await openGateway(t)
   await ports.topics.add('t', 1)
   await api.post('/v1/topics/t/records').type('text/javascript').send('alert(1)').expect(201)
+  // A form can load the response to a POST into a frame.
+  await api.post('/v1/topics/t/terms').send({}).expect('X-Frame-Options', 'DENY')
   const record = '/v1/topics/t/partitions/0/records/0'
   for (const path of [record, '/v1/topics/t/records']) {
     await api

@@ -29,21 +29,20 @@ export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders
   }
 }
 
-/** Headers that stop other sites from embedding a response, which CORS does not. The response to a POST needs none. */
+/** Headers that stop other sites from embedding a response, which CORS does not. Produces omit them: only a GET can be embedded. */
 const NO_EMBEDDING: OutgoingHttpHeaders = {
   'Cross-Origin-Resource-Policy': 'same-origin',
   'X-Frame-Options': 'DENY',
 }
 
 export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
-  const common = commonHeaders(context)
-  for (const headers of response.req.method === 'POST' ? [common] : [common, NO_EMBEDDING])
+  for (const headers of [commonHeaders(context), NO_EMBEDDING])
     for (const name in headers) response.setHeader(name, headers[name]!)
 }
 
 /** Builds an error response as a value, with the headers that Node's server would send. The request's body must already have arrived. */
 export function problemResponse(context: RequestContext, problem: Problem): TextResponse {
-  const headers = { ...commonHeaders(context), ...problemHeaders(problem) }
+  const headers = { ...commonHeaders(context), ...NO_EMBEDDING, ...problemHeaders(problem) }
   return { status: problem.status, headers, body: problemText(problem) }
 }
 
