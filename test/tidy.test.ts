@@ -6,6 +6,7 @@ import { describe, test } from 'node:test'
 import { manualFiles } from './docs/manual-files.ts'
 import { tempDir } from './support/temp-dir.ts'
 
+const DESIGN_LINES_MAX = 150
 const DESIGNED = [
   'consensus/paxos',
   'replication',
@@ -146,6 +147,37 @@ describe('the house', () => {
     )
   })
 
+  test('loads modules late only where that makes a start faster', () => {
+    const late = sources.filter((path) => /\bimport\(/.test(bare(path)))
+    assert.deepEqual(
+      late.filter(
+        (path) =>
+          ![
+            // Its library is an optional package.
+            'src/api/kafka/records/batch-checksum.ts',
+            // Many clusters have no topic with a schema.
+            'src/api/service/schemas/topic-schema.ts',
+            // Few clusters get batches with zstd.
+            'src/base/codec/kafka/zstd.ts',
+            // Only a target in S3 needs Amazon's SDK.
+            'src/base/object-store/s3-store.ts',
+            // Most brokers have no Kafka port.
+            'src/broker/gateways.ts',
+            // Only the commands that read a backup need the library for schemas.
+            'src/cli/backup/format.ts',
+            // Most clusters start without a synod.yaml.
+            'src/cli/commands/dev.ts',
+            'src/cli/commands/program.ts',
+            'src/cli/commands/options.ts',
+            'src/cli/commands/salvage.ts',
+            'src/cli/commands/serve.ts',
+            'src/cli/commands/unsafe-recover.ts',
+          ].includes(path),
+      ),
+      [],
+    )
+  })
+
   test('exports no name from two modules', () => {
     const names = sources.flatMap((path) => [
       ...new Set(
@@ -161,8 +193,12 @@ describe('the house', () => {
     )
   })
 
-  test('has a design page in each main folder', () => {
-    for (const folder of DESIGNED) assert.ok(existsSync(join('src', folder, 'DESIGN.md')), folder)
+  test('has a short design page in each main folder', () => {
+    for (const folder of DESIGNED) {
+      const page = join('src', folder, 'DESIGN.md')
+      assert.ok(existsSync(page), `${page} is missing.`)
+      assert.ok(text(page).split('\n').length <= DESIGN_LINES_MAX + 1, `${page} is too long.`)
+    }
   })
 
   test('lists every page of the manual in its table of contents', () => {

@@ -14,7 +14,7 @@ test('Loses, repeats and reorders nothing when the leader is killed in the middl
   const cluster = await startDev(t)
   const url = cluster.brokers()[0]!.url
   for (const topic of ['orders', 'events']) await createTopic(url, topic, { partitions: PARTITIONS })
-  const producers = startProducers(t, cluster, ['key', 'key', 'key', 'sequence', 'sequence'])
+  const producers = startProducers(t, cluster, ['key', 'key', 'key', 'sequence', 'sequence'], 0)
   await acknowledgedBeyond(producers, 100)
   const leader = await busiestLeader(url, 'orders')
   await within(60_000, async () => {
