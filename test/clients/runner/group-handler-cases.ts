@@ -115,8 +115,7 @@ export async function timeLimit(scene: GroupScene): Promise<void> {
   await worker.loses('0@0')
   await worker.warns(/0@0.*time limit/)
   await scene.until(({ lag, parked }) => lag === 0 && parked === 1)
-  // If a busy worker needs more than a second for its report, the broker ends the attempt with its own reason.
-  assert.match((await scene.parked())[0]!.reason, /timeoutMs\D+2000/)
+  assert.match((await scene.parked())[0]!.reason, /time limit.*2000/)
   assert.deepEqual(worker.started, ['0@0 1', '0@1 1'])
   worker.stop()
   await worker.ends()

@@ -215,7 +215,7 @@ test('when requests fail @long', async (t) => {
       () => {},
     )
     await produce({ text: 'a' })
-    await shows({ parked: 1, failure: /No response within 500 ms|longer than the group's timeoutMs/ })
+    await shows({ parked: 1, failure: /No response within 500 ms|exceeded the time limit/ })
     await within(30_000, () => assert.equal(receiver.running().length, 0))
   })
 

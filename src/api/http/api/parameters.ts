@@ -186,6 +186,9 @@ export const readAfter = z.object({
     }),
 })
 
+/** The parameters of each read that follows a topic as its records arrive. */
+export const followShape = { from, until, partition, ...selectionShape, consistency, redirect }
+
 /** Turns `consistency` and the Read-After header into a function that says how up to date the read of a given partition must be. */
 export function freshnessOf(
   { consistency: level = 'local' }: { readonly consistency?: Freshness['consistency'] | undefined },

@@ -75,6 +75,7 @@ export const pageShape = {
     WAIT_MS_MAX,
   ),
 }
+const pageQuery = z.object({ from, until, consistency, redirect, ...pageShape })
 
 const cacheHeaders = z.object({
   ETag: z.string().optional().describe('Present if the response never changes.'),
@@ -108,13 +109,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       request: {
         params: partitionParams,
         headers: ifNoneMatch,
-        query: z.object({
-          from,
-          until,
-          consistency,
-          redirect,
-          ...pageShape,
-        }),
+        query: pageQuery,
       },
       responses: {
         200: jsonResponse('The page; it may be empty.', pageSchema, cacheHeaders),
@@ -163,13 +158,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       request: {
         params: topicParams,
         headers: readAfter,
-        query: z.object({
-          from,
-          until,
-          consistency,
-          redirect,
-          ...pageShape,
-        }),
+        query: pageQuery,
       },
       responses: {
         200: jsonResponse('The page; it may be empty.', topicPageSchema),

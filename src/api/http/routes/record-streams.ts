@@ -16,19 +16,7 @@ import {
 } from '../../service/read/start.ts'
 import { positionList, TopicSubscription } from '../../service/read/subscription.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
-import {
-  consistency,
-  freshnessOf,
-  from,
-  partition,
-  readAfter,
-  redirect,
-  selectionShape,
-  targetRequest,
-  ticket,
-  topicParams,
-  until,
-} from '../api/parameters.ts'
+import { followShape, freshnessOf, readAfter, targetRequest, ticket, topicParams } from '../api/parameters.ts'
 import {
   linesResponse,
   PARTITION_MISSING,
@@ -67,14 +55,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       request: {
         params: topicParams,
         headers: readAfter,
-        query: z.object({
-          from,
-          until,
-          partition,
-          ...selectionShape,
-          consistency,
-          redirect,
-        }),
+        query: z.object(followShape),
       },
       responses: {
         200: linesResponse('The records.'),
@@ -118,12 +99,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
             .describe('The id of the last event received. Overrides `from`.'),
         }),
         query: z.object({
-          from,
-          until,
-          partition,
-          ...selectionShape,
-          consistency,
-          redirect,
+          ...followShape,
           ticket,
           lastEventId: z
             .string()

@@ -28,6 +28,17 @@ import {
 import { beginTerm, changeTopic, findTopic, findWholeTopic, putTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
+/** The errors of both creating and changing a topic. */
+const CHANGE_CODES = [
+  'too-many-partitions',
+  'too-many-groups',
+  'upgrade-unfinished',
+  'invalid-config',
+  'not-enough-brokers',
+  'archive-not-ready',
+  'archive-in-use',
+  ...UNREACHABLE,
+] as const
 const configShape = settingsShape(topicSettings)
 export const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
 const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
@@ -187,14 +198,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         'already-exists',
         'etag-mismatch',
         'topic-not-found',
-        'too-many-partitions',
-        'too-many-groups',
-        'upgrade-unfinished',
-        'invalid-config',
-        'not-enough-brokers',
-        'archive-not-ready',
-        'archive-in-use',
-        ...UNREACHABLE,
+        ...CHANGE_CODES,
       ],
     },
     handle: async (c) => {
@@ -202,10 +206,9 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { partitions, replicationFactor, config } = c.req.valid('json')
       const spec = { partitions, replicationFactor, config: configChange(config) }
       const headers = c.req.valid('header')
-      const match = headers['if-match']
       const conditions = {
         onlyCreates: onlyCreates(headers),
-        condition: match === undefined ? undefined : await conditionOf(c.env, name, match),
+        condition: await conditionOf(c.env, name, headers['if-match']),
       }
       const { topic, created } = await putTopic(c.env, name, spec, conditions)
       c.header('ETag', etagOf(topic))
@@ -257,19 +260,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         },
       },
       responses: { 200: jsonResponse('Changed.', topicSchema, etagHeaders) },
-      problems: [
-        ...TOPIC_MISSING,
-        ...INVALID_BODY,
-        'etag-mismatch',
-        'too-many-partitions',
-        'too-many-groups',
-        'upgrade-unfinished',
-        'invalid-config',
-        'not-enough-brokers',
-        'archive-not-ready',
-        'archive-in-use',
-        ...UNREACHABLE,
-      ],
+      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'etag-mismatch', ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')
@@ -359,6 +350,7 @@ export function termsJson(topic: Topic): z.infer<typeof termsSchema> {
 
 /** The topic and revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
 async function conditionOf(context: RequestContext, name: string, header?: string) {
+  if (header === undefined) return undefined
   const topic = await findTopic(context, name, { linearizable: requiredTag(header) !== undefined })
   const ifRevision = requiredRevision('topic', topic.id, header)
   return ifRevision === undefined ? undefined : { topicId: topic.id, ifRevision }

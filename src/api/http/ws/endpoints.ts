@@ -5,18 +5,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { hintUrl, type Caller } from '../../service/caller.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { groupModeSchema, groupNameSchema, memberNameSchema } from '../api/group-schemas.ts'
-import {
-  consistency,
-  from,
-  integerParameter,
-  partition,
-  readAfter,
-  redirect,
-  selectionShape,
-  ticket,
-  topicParams,
-  until,
-} from '../api/parameters.ts'
+import { followShape, integerParameter, readAfter, ticket, topicParams } from '../api/parameters.ts'
 import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
 
@@ -35,12 +24,7 @@ export const SUBSCRIBE_ROUTE = {
     params: topicParams,
     headers: readAfter,
     query: z.object({
-      from,
-      until,
-      partition,
-      ...selectionShape,
-      consistency,
-      redirect,
+      ...followShape,
       ticket,
       batch: integerParameter('Send arrays of up to this many records per frame.', {
         min: 1,

@@ -43,7 +43,7 @@ export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): 
   if (expiresAt < timeoutAt(config, leasedAt)) return EXPIRED
   return {
     as: 'failed',
-    reason: `The attempt took longer than the group's timeoutMs of ${config.timeoutMs}.`,
+    reason: `The attempt exceeded the time limit of the group (timeoutMs: ${config.timeoutMs}).`,
   }
 }
 

@@ -73,8 +73,8 @@ export class StartupGate {
       () => {},
     )
     const leftMs = this.#catchUpUntilMs - clock.nowMs()
-    if (leftMs > 0) await this.#catchingUp.wait(0, { clock, ms: leftMs, error: starting }).catch(() => {})
-    if (!this.#isCurrent && !this.#canRelyOnStore) throw starting()
+    if (leftMs > 0) await this.#catchingUp.wait(0, { clock, ms: leftMs, error: keysUnknown }).catch(() => {})
+    if (!this.#isCurrent && !this.#canRelyOnStore) throw keysUnknown()
     this.#requireMembership()
   }
 
@@ -82,7 +82,7 @@ export class StartupGate {
   #requireMembership(): void {
     const { group, calls } = this.#options
     const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
-    if (membership === 'removed' && !group.metadata.access.isEmpty) throw starting()
+    if (membership === 'removed' && !group.metadata.access.isEmpty) throw keysUnknown()
   }
 
   /** Whether the local metadata is sure to include every change of keys that this broker reported as applied before it restarted. */
@@ -95,12 +95,12 @@ export class StartupGate {
   }
 }
 
-function starting(): SynodError {
+function keysUnknown(): SynodError {
   return new SynodError(
     'no-leader',
-    'This broker is starting: it has not learned the cluster’s API keys yet.',
+    'This broker cannot check credentials, because it may have missed a change of the cluster’s API keys.',
     {
-      hint: 'Wait until /readyz answers 200, or use another broker.',
+      hint: 'Use another broker, or wait until /readyz answers 200. If that takes long, the broker’s log says why.',
       retryAfterMs: 1_000,
     },
   )

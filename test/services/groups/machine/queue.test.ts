@@ -121,7 +121,7 @@ test('the time limit ends the extensions, and fails the attempt with a reason', 
   assert.equal(group.settle(lease, { extend: true }).expiresAt, 41_000)
   group.shard.advance(21_000)
   assert.equal(text(group.settle(lease, { extend: true }).lost), '0@0')
-  assert.match(group.parked[0]!.reason!, /timeoutMs of 40000/)
+  assert.match(group.parked[0]!.reason!, /timeoutMs: 40000/)
 })
 
 test('a release is not an attempt', () => {
