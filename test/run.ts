@@ -23,9 +23,12 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
  * row applies. Slow rows come first, so that the run does not end with one process running alone.
  */
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
+  ['system/cluster', /^system\/cluster\//],
   ['system/browser', /^system\/browser\//],
-  ['system/access', /^system\/access\/(?:browsers|connections|issuers|key|open)/],
+  ['system/commands', /^system\/commands\//],
   ['system/access/matrix', /^system\/access\/matrix/],
+  ['system/access', /^system\/access\//],
+  ['system/clients, interop, upgrade', /^system\/(?:clients|interop|upgrade)\//],
   ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
   ['api/http', /^api\/http\/(?!ws\/)/],
   ['services', /^services\//],
@@ -40,7 +43,6 @@ const START_ORDER = [
   'sim/workload/workload',
   'sim/brokers/',
   'sim/',
-  'system/cluster/',
   'system/abuse/',
   'system/stress/',
   'system/',

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { MAIN } from '../support/dev-cluster.ts'
+import { BARE_ENV, MAIN } from '../support/dev-cluster.ts'
 
 export interface Run {
   readonly code: number
@@ -13,7 +13,7 @@ export function runSynod(args: readonly string[], env: Readonly<Record<string, s
     execFile(
       process.execPath,
       [MAIN, ...args],
-      { env: { PATH: process.env['PATH'], ...env }, maxBuffer: 16 * 1024 * 1024 },
+      { env: { ...BARE_ENV, ...env }, maxBuffer: 16 * 1024 * 1024 },
       (error, out, err) => resolve({ code: error === null ? 0 : Number(error.code), out, err }),
     )
   })

@@ -10,6 +10,8 @@ import { tempDir } from './temp-dir.ts'
 export const MAIN = fileURLToPath(new URL('../../synod/main.js', import.meta.url))
 /** The unbundled command, for profiling. */
 export const MAIN_IN_MODULES = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
+/** An environment for the command without the developer's own settings. */
+export const BARE_ENV = { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] }
 
 export interface DevBroker {
   readonly id: string

@@ -14,7 +14,7 @@ export async function eventually<T>(
       if (performance.now() >= deadline) throw error
     }
     // Many checks send a request. During a long wait, they would take the CPU from the brokers that the test waits for.
-    const pauseMs = Math.min(50, 5 + (performance.now() - startMs) / 20)
+    const pauseMs = Math.min(250, 5 + (performance.now() - startMs) / 20)
     await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }

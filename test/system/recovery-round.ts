@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { runSynod, type Run } from '../cli/run-synod.ts'
-import { MAIN } from '../support/dev-cluster.ts'
+import { BARE_ENV, MAIN } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
 import { call, json, topicOf } from './api.ts'
 import { assertAcknowledged } from './assert-stored.ts'
@@ -50,7 +50,7 @@ export class Machine {
   start(args = ['serve', '--config', this.configFile]): void {
     const child = spawn(process.execPath, [MAIN, ...args], {
       stdio: ['ignore', 'ignore', 'pipe'],
-      env: { PATH: process.env['PATH'] },
+      env: BARE_ENV,
     })
     child.stderr.on('data', (data: Buffer) => (this.log += data.toString()))
     this.ended = once(child, 'close').then(([code]) => code as unknown)

@@ -26,17 +26,20 @@ const cwd = tempDir({ after() {} })
 for (const name of COPIED) cpSync(name, join(cwd, name), { recursive: true })
 for (const name of readdirSync('.')) if (!COPIED.includes(name)) symlinkSync(resolve(name), join(cwd, name))
 
+/** The first failure of these tests, with the source as it is now. */
+function failureOf(prefixes: readonly string[]): string | undefined {
+  execFileSync(process.execPath, ['scripts/transpile.mjs'], { cwd })
+  const { stdout } = spawnSync(process.execPath, ['dist/test/run.js', '--quick', ...prefixes], { cwd })
+  return /✖.*/.exec(stdout.toString())?.[0]
+}
+
+assert.equal(failureOf(chosen.map(([, bug]) => bug.caughtBy)), undefined, 'The tests fail without a bug.')
 for (const [name, { file, from, to, caughtBy }] of chosen) {
   const source = readFileSync(file, 'utf8')
   const parts = source.split(from)
   assert.equal(parts.length, 2, `${file} must contain this text once: ${from}`)
   writeFileSync(join(cwd, file), parts.join(to))
-  execFileSync(process.execPath, ['scripts/transpile.mjs'], { cwd })
-  const { stdout } = spawnSync(process.execPath, ['dist/test/run.js', '--quick', caughtBy], {
-    cwd,
-    encoding: 'utf8',
-  })
-  const failure = /✖.*/.exec(stdout)?.[0]
+  const failure = failureOf([caughtBy])
   console.log(failure === undefined ? `MISSED  ${name}` : `caught  ${name}\n        ${failure}`)
   if (failure === undefined) process.exitCode = 1
   writeFileSync(join(cwd, file), source)

@@ -12,60 +12,38 @@ import { SessionReader } from '../session-reader.ts'
 const TOPIC = 'orders'
 const PARTITIONS = 3
 
-test('rule 6: sessions of the other brokers see nothing of a leader that is killed but every record, once', async (t) => {
-  const cluster = await startTopic(t)
-  const leader = await busiestLeader(cluster.brokers()[0]!.url, TOPIC)
-  const others = cluster.brokers().filter(({ id }) => id !== leader)
-  const readers = [
-    readFrom(t, cluster, others[0]!.id, 'synod.v1.json'),
-    readFrom(t, cluster, others[1]!.id, 'synod.v1.bin'),
-  ]
+test('rule 6: a session notices no killed leader, and continues at another broker when its own is killed or stops', async (t) => {
+  const cluster = await startDev(t)
+  await createTopic(cluster.broker('1').url, TOPIC, { partitions: PARTITIONS })
+  const killed = cluster.broker(await busiestLeader(cluster.broker('1').url, TOPIC))
+  const [stopped, staying] = cluster.brokers().filter(({ id }) => id !== killed.id)
+  const ofKilled = readFrom(t, cluster, killed.id, 'synod.v1.bin')
+  const ofStopped = readFrom(t, cluster, stopped!.id, 'synod.v1.json')
+  const ofStaying = readFrom(t, cluster, staying!.id, 'synod.v1.bin')
   const producers = startProducers(t, cluster, ['key', 'sequence'])
-  const overSession = await SessionProducer.open(others[0]!.url, TOPIC, 'session')
+  const overSession = await SessionProducer.open(staying!.url, TOPIC, 'session')
   t.after(() => overSession.terminate())
   await acknowledgedBeyond(producers, 60)
-  cluster.kill(leader)
-  await acknowledgedBeyond(producers, 200)
-  await Promise.all([...producers, overSession].map((producer) => producer.stop()))
-  assert.ok(overSession.acknowledged.length > 0)
-  const acknowledged = [...producers, overSession].flatMap((producer) => producer.acknowledged)
-  for (const reader of readers) {
-    await assertRead(reader, acknowledged)
-    assert.deepEqual(reader.closeCodes, [])
-  }
-})
-
-test('A reader goes on at another broker with its cursor when its own is killed, and when it sends goaway and stops', async (t) => {
-  const cluster = await startTopic(t)
-  const [killed, stopped] = cluster.brokers().map(({ id }) => id) as [string, string]
-  const ofKilled = readFrom(t, cluster, killed, 'synod.v1.bin')
-  const ofStopped = readFrom(t, cluster, stopped, 'synod.v1.json')
-  const producers = startProducers(t, cluster, ['key', 'sequence'])
-  await acknowledgedBeyond(producers, 60)
   await eventually(() => assert.ok(ofKilled.places.length > 0))
-  const { pid } = cluster.broker(killed)
-  cluster.kill(killed)
-  await eventually(() => assert.deepEqual(ofKilled.closeCodes, [1006]))
-  await within(30_000, async () => {
-    assert.notEqual(cluster.broker(killed).pid, pid, 'the killed broker is back')
-    const { partitions } = await topicOf(cluster.broker(stopped).url, TOPIC)
-    for (const { inSync } of partitions) assert.equal(inSync?.length, 3)
-  })
-  const before = ofStopped.goawayCount
-  await restartGently(cluster, stopped, TOPIC)
-  assert.equal(before, 0)
-  assert.equal(ofStopped.goawayCount, 1)
-  assert.deepEqual(ofStopped.closeCodes, [1001])
-  await Promise.all(producers.map((producer) => producer.stop()))
-  const acknowledged = producers.flatMap((producer) => producer.acknowledged)
-  for (const reader of [ofKilled, ofStopped]) await assertRead(reader, acknowledged)
-})
 
-async function startTopic(t: TestContext): Promise<DevCluster> {
-  const cluster = await startDev(t)
-  await createTopic(cluster.brokers()[0]!.url, TOPIC, { partitions: PARTITIONS })
-  return cluster
-}
+  cluster.kill(killed.id)
+  await eventually(() => assert.deepEqual(ofKilled.closeCodes, [1006]))
+  await acknowledgedBeyond(producers, 200)
+  await overSession.stop()
+  assert.ok(overSession.acknowledged.length > 0)
+  await within(30_000, async () => {
+    assert.notEqual(cluster.broker(killed.id).pid, killed.pid, 'the killed broker is back')
+    for (const { inSync } of (await topicOf(staying!.url, TOPIC)).partitions) assert.equal(inSync?.length, 3)
+  })
+  assert.deepEqual([ofStopped.goawayCount, ofStopped.closeCodes], [0, []])
+
+  await restartGently(cluster, stopped!.id, TOPIC)
+  assert.deepEqual([ofStopped.goawayCount, ofStopped.closeCodes], [1, [1001]])
+  await Promise.all(producers.map((producer) => producer.stop()))
+  const acknowledged = [...producers, overSession].flatMap((producer) => producer.acknowledged)
+  for (const reader of [ofKilled, ofStopped, ofStaying]) await assertRead(reader, acknowledged)
+  assert.deepEqual(ofStaying.closeCodes, [])
+})
 
 /** Reads at that broker, and at the next ones when it is gone. */
 function readFrom(

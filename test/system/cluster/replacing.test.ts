@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import { test } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
-import { call, json } from '../api.ts'
+import { call, createTopic } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
-import { acknowledgedBeyond, acknowledgedMore, startProducers, type LoadProducer } from '../producers.ts'
+import { acknowledgedBeyond, acknowledgedMore, startProducers } from '../producers.ts'
 
 const PARTITIONS = 12
 
@@ -14,14 +14,6 @@ interface BrokerBody {
   readonly id: string
   readonly state: string
   readonly pendingStore?: string
-}
-
-async function underLoad(t: TestContext): Promise<{ cluster: DevCluster; producers: LoadProducer[] }> {
-  const cluster = await startDev(t)
-  await call(cluster.brokers()[0]!.url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
-  const producers = startProducers(t, cluster, ['key', 'key', 'sequence'])
-  await acknowledgedBeyond(producers, 200)
-  return { cluster, producers }
 }
 
 async function controllerOf(cluster: DevCluster): Promise<string> {
@@ -61,34 +53,13 @@ async function votesAgain(cluster: DevCluster, id: string): Promise<void> {
   })
 }
 
-/** With another broker dead the new store's votes are needed in every partition. */
-async function goesOnWithout(cluster: DevCluster, id: string, producers: LoadProducer[]): Promise<void> {
-  const { pid } = cluster.broker(id)
-  cluster.signal(id, 'SIGSTOP')
-  await acknowledgedMore(producers, 100)
-  cluster.signal(id, 'SIGCONT')
-  assert.equal(cluster.broker(id).pid, pid)
-}
-
-async function nothingLost(cluster: DevCluster, producers: LoadProducer[]): Promise<void> {
-  await Promise.all(producers.map((producer) => producer.stop()))
-  await assertStored(cluster, 'orders', PARTITIONS, producers)
-}
-
-test('a broker that lost its disk under load votes again with a new one, and another may then be lost', async (t) => {
-  const { cluster, producers } = await underLoad(t)
+test('a broker that lost its disk votes again although the controller is killed, and another may then be lost', async (t) => {
+  const cluster = await startDev(t)
+  await createTopic(cluster.broker('1').url, 'orders', { partitions: PARTITIONS })
+  const producers = startProducers(t, cluster, ['key', 'key', 'sequence'])
+  await acknowledgedBeyond(producers, 200)
   const controller = await controllerOf(cluster)
-  const [lost, other] = ['1', '2', '3'].filter((id) => id !== controller)
-  await loseDisk(cluster, lost!)
-  await votesAgain(cluster, lost!)
-  await goesOnWithout(cluster, other!, producers)
-  await nothingLost(cluster, producers)
-})
-
-test('a disk replacement continues after the controller is killed', async (t) => {
-  const { cluster, producers } = await underLoad(t)
-  const controller = await controllerOf(cluster)
-  const lost = ['1', '2', '3'].find((id) => id !== controller)!
+  const [lost = '', other = ''] = ['1', '2', '3'].filter((id) => id !== controller)
   await loseDisk(cluster, lost)
   const observer = cluster.broker(lost).url
   await within(30_000, async () => {
@@ -99,6 +70,10 @@ test('a disk replacement continues after the controller is killed', async (t) =>
   cluster.kill(controller)
   await backAgain(cluster, controller, pid)
   await votesAgain(cluster, lost)
+  // Without the third broker, every partition needs the votes of the new store.
+  cluster.signal(other, 'SIGSTOP')
   await acknowledgedMore(producers, 100)
-  await nothingLost(cluster, producers)
+  cluster.signal(other, 'SIGCONT')
+  await Promise.all(producers.map((producer) => producer.stop()))
+  await assertStored(cluster, 'orders', PARTITIONS, producers)
 })

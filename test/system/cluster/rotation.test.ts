@@ -14,8 +14,8 @@ import { bothPorts, launchTlsCluster, type TlsBroker } from '../../support/tls/t
 import { createTopic } from '../api.ts'
 
 const PRODUCERS_PER_BROKER = 2
-/** A TLS handshake costs milliseconds, and the restarts need the CPU. */
-const PAUSE_MS = 100
+/** The test runs for minutes, most of which it waits for restarts and reloads. A TLS handshake costs milliseconds of CPU time. */
+const PAUSE_MS = 300
 const WAIT_MS = 60_000
 
 /** Produces through every broker in service, and never retries. */

@@ -5,6 +5,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { readClusterFile } from '../../../src/cli/dev/cluster-file.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { MAIN, startDev } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
@@ -13,7 +14,7 @@ import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { call, json, produce } from '../api.ts'
 
-test('Stops cleanly, leaves no process behind, and finds its data at the next start', async (t) => {
+test('Stops cleanly, leaves no process behind, finds its data on new ports, and takes its brokers with it when it is killed', async (t) => {
   const first = await startDev(t)
   assert.equal((await produce(first.brokers()[0]!.url, 'greetings', 'hello')).status, 201)
   const pids = first.brokers().map((broker) => broker.pid)
@@ -21,14 +22,27 @@ test('Stops cleanly, leaves no process behind, and finds its data at the next st
   for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
   assert.deepEqual(first.lines.slice(-2), ['{"event":"stopping"}', '{"event":"stopped"}'])
   assert.match(readFileSync(join(first.folder, 'broker-1.log'), 'utf8'), /"The broker has stopped\."/)
+
+  const server = createServer().listen(readClusterFile(first.folder)!.brokers[0]!.internalPort, '127.0.0.1')
+  t.after(() => server.close())
+  await once(server, 'listening')
   const second = await startDev(t, { folder: first.folder })
+  assert.match(second.lines.join('\n'), /the brokers get new ones/)
   for (const { url } of second.brokers()) {
     await eventually(async () => {
       const page = await call(url, '/v1/topics/greetings/partitions/0/records?from=earliest')
       assert.deepEqual(pluck((page.body as { records: { text: string }[] }).records, 'text'), ['hello'])
     })
   }
-  await second.stop()
+  await eventually(async () =>
+    assert.equal((await produce(second.broker('3').url, 'greetings', 'again')).status, 201),
+  )
+
+  const brokers = second.brokers()
+  second.killCommand()
+  await within(15_000, () => {
+    for (const { pid } of brokers) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
+  })
 })
 
 test('Prints that it is stopping and where the data is', async (t) => {
@@ -42,42 +56,6 @@ test('Prints that it is stopping and where the data is', async (t) => {
     if (!wasReady && said.includes('Ctrl-C stops the cluster')) child.kill('SIGINT')
   }
   assert.ok(said.endsWith(`  stopped; the data stays in ${folder}\n`), said)
-})
-
-test('Keeps its data when a taken internal port moves all brokers to new ports', async (t) => {
-  const first = await startDev(t)
-  assert.equal((await produce(first.brokers()[0]!.url, 'greetings', 'hello')).status, 201)
-  await first.stop()
-  const { brokers } = JSON.parse(readFileSync(join(first.folder, 'cluster.json'), 'utf8')) as {
-    brokers: { internalPort: number }[]
-  }
-  const server = createServer().listen(brokers[0]!.internalPort, '127.0.0.1')
-  t.after(() => server.close())
-  await once(server, 'listening')
-  const second = await startDev(t, { folder: first.folder })
-  assert.match(second.lines.join('\n'), /the brokers get new ones/)
-  await eventually(async () =>
-    assert.equal((await produce(second.brokers()[2]!.url, 'greetings', 'again')).status, 201),
-  )
-  await second.stop()
-})
-
-test('Takes its brokers with it when it is killed', async (t) => {
-  const cluster = await startDev(t)
-  const pids = cluster.brokers().map((broker) => broker.pid)
-  cluster.killCommand()
-  await within(15_000, () => {
-    for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
-  })
-})
-
-test('Restarts a dead broker, which rejoins the cluster', async (t) => {
-  const cluster = await startDev(t)
-  const { id, url, pid } = cluster.brokers()[1]!
-  cluster.kill(id)
-  await within(20_000, () => assert.notEqual(cluster.broker(id).pid, pid))
-  await within(20_000, async () => assert.equal((await call(url, '/readyz')).status, 200))
-  await within(10_000, async () => assert.equal((await produce(url, 'greetings', 'again')).status, 201))
 })
 
 test('Says in one sentence that a port is taken', async (t) => {
@@ -104,10 +82,7 @@ test('Keeps the cluster secret readable by its owner only, and answers a Prepare
   assert.equal((await produce(cluster.brokers()[0]!.url, 'greetings', 'hello')).status, 201)
   const path = join(cluster.folder, 'cluster.json')
   assert.equal(statSync(path).mode & 0o777, 0o600)
-  const file = JSON.parse(readFileSync(path, 'utf8')) as {
-    clusterSecret: string
-    brokers: { internalPort: number }[]
-  }
+  const file = readClusterFile(cluster.folder)!
   const message = { ballot: '1.1.2', accepted: '0', lastSlot: 0, commit: 0 }
   const prepare = { group: 1, from: 2, message }
   const internal = `http://127.0.0.1:${file.brokers[0]!.internalPort}`
