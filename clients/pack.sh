@@ -8,6 +8,8 @@ case "${1-}" in
 typescript)
   cd typescript
   rm -rf dist
+  mkdir dist
+  cp ../../LICENSE dist
   npm pack --loglevel=error --pack-destination "$out"
   ;;
 python)

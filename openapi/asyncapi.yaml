@@ -2312,7 +2312,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         mode:

@@ -370,7 +370,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         mode:
@@ -3617,7 +3617,7 @@ components:
           example: orders
         group:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         delivery:
@@ -4627,7 +4627,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
@@ -4843,7 +4843,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
@@ -5188,7 +5188,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
@@ -5628,7 +5628,7 @@ components:
           description: The names of its own headers.
         group:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: Its consumer group. Pause, resume, seek and replay work through that.
           example: mailer
         owner:
@@ -7266,7 +7266,7 @@ components:
     group-path:
       schema:
         type: string
-        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
         description: The name of a consumer group, with at most 255 bytes.
         example: mailer
       required: true
@@ -9702,7 +9702,7 @@ paths:
           in: query
         - schema:
             type: string
-            pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+            pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
             description: The name of a consumer group, with at most 255 bytes.
             example: mailer
           required: false

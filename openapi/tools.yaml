@@ -1101,7 +1101,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name in the source. A restore takes the one in its path.
           example: mailer
         mode:
@@ -1259,7 +1259,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
           description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
@@ -1924,7 +1924,7 @@ components:
     group-path:
       schema:
         type: string
-        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
         description: The name of a consumer group, with at most 255 bytes.
         example: mailer
       required: true

@@ -9,7 +9,6 @@ import {
   NoResponse,
   subscribe,
   SynodProblem,
-  type SubscribeOptions,
   type SynodRecord,
   type WebSocketLike,
 } from 'synod-client'
@@ -49,7 +48,7 @@ interface Reading {
 }
 
 /** Reads in the background until the test ends; `ended` resolves with the error, if one ended it. */
-function read(t: TestContext, options: Omit<SubscribeOptions, 'key'>): Reading {
+function read(t: TestContext, options: Parameters<typeof subscribe>[0]): Reading {
   const abort = new AbortController()
   const seen: SynodRecord[] = []
   const opened: string[] = []

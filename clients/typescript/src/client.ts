@@ -94,15 +94,12 @@ export type { TransactionRecord } from './transact.ts'
 export { InvalidValue, type AllTyped, type Issue, type Typed, type Validator } from './typed.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type BatchOptions<Value = unknown> = Omit<
-  EachBatchOptions,
-  'access' | 'liveness' | 'sockets' | 'isEndless' | 'credit'
-> &
+/** What a subscription gets from its client and its other arguments. */
+type Supplied = 'urls' | 'topic' | 'bigints'
+type Internal = 'access' | 'liveness' | 'sockets' | 'isEndless'
+export type BatchOptions<Value = unknown> = Omit<EachBatchOptions, Supplied | Internal | 'credit'> &
   ValidatedRead<Value>
-export type SubscribeOptions<Value = unknown> = Omit<
-  EachRecordOptions,
-  'access' | 'liveness' | 'sockets' | 'isEndless'
-> &
+export type SubscribeOptions<Value = unknown> = Omit<EachRecordOptions, Supplied | Internal> &
   ValidatedRead<Value>
 
 /**
@@ -187,12 +184,12 @@ export interface SynodClient {
    */
   subscribe<Value = unknown>(
     topic: string,
-    options?: Omit<SubscribeOptions, 'urls' | 'topic' | 'bigints' | 'schema'> & ValidatedRead<Value>,
+    options?: SubscribeOptions<Value>,
   ): AsyncGenerator<Typed<SynodRecord, Value>, void, void>
   /** Like `subscribe`, but yields batches, each with the cursor to store together with its result. */
   subscribeBatches<Value = unknown>(
     topic: string,
-    options?: Omit<BatchOptions, 'urls' | 'topic' | 'bigints' | 'schema'> & ValidatedRead<Value>,
+    options?: BatchOptions<Value>,
   ): AsyncGenerator<AllTyped<RecordBatch, Value>, void, void>
   /**
    * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
@@ -443,7 +440,10 @@ function readingCalls(
 
 /** `SynodClient.subscribe` without a client. */
 export function subscribe<Value = unknown>(
-  options: SubscribeOptions<Value> & AccessOptions & Pick<ClientOptions, 'onWarning'>,
+  options: SubscribeOptions<Value> &
+    Pick<EachRecordOptions, Supplied> &
+    AccessOptions &
+    Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<Typed<SynodRecord, Value>, void, void> {
   const records = subscribeRecords(
     { ...checked(options, OPTIONS.subscribeAlone), access: new Access(options) },

@@ -121,3 +121,7 @@ test('every body has one content type and no top-level union', () => {
 test('the document has no internal endpoints', () => {
   assert.ok(!checkedIn.includes('internal/v1'))
 })
+
+test('no pattern has an escape that Ruby takes for a byte outside ASCII, which fails the whole generated client', () => {
+  assert.equal(/pattern: .*\\x[89a-f].*/i.exec(readFileSync('openapi/openapi.yaml', 'utf8'))?.[0], undefined)
+})

@@ -1,4 +1,5 @@
-# One-line bugs that `npm test` must catch. `npm run stress -- planted` checks that.
+# One-line bugs that `npm test` must catch. `npm run stress -- planted [PART_OF_A_NAME]` checks that.
+# Each replaces the text `from`, which `file` must contain once, by `to`. `caughtBy` is the path prefix of the tests that must then fail.
 No write is synced:
   file: src/replication/storage/leveldb/level-key-value.ts
   from: 'sync: options.sync || this.#options.syncsAll === true'

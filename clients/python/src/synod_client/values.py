@@ -15,7 +15,7 @@ from .brokers import Brokers, Query, topic_path
 from .models import dumps
 from .problem import SynodError, SynodProblem
 from .produce import record_headers
-from .records import Page, Receipt, as_bytes, without_none
+from .records import NewRecord, Page, Receipt, as_bytes, without_none
 from .selection import Key, key_members
 
 _ERASURE_POLL = 0.5
@@ -167,6 +167,8 @@ def _consistency(linearizable: bool) -> Query:
 
 
 def _body_of(value: Any) -> tuple[bytes, str]:
+    if isinstance(value, NewRecord):
+        raise TypeError("`put` takes the value itself, not a NewRecord.")
     if isinstance(value, bytes):
         return value, "application/octet-stream"
     if isinstance(value, str):

@@ -3,7 +3,7 @@ export const GROUP_NAME_BYTES_MAX = 255
  * Valid group names. Kafka's clients choose any text, so only this is excluded: `.` and `..`, which a URL cannot name, a leading dash,
  * which a command would take for an option, and control characters, which could fool a terminal.
  */
-export const GROUP_NAME = /^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$/ // oxlint-disable-line no-control-regex
+export const GROUP_NAME = /^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$/ // oxlint-disable-line no-control-regex
 export const GROUP_NAME_HINT =
   'A group’s name has 1 to 255 bytes and no control characters, and does not begin with a dash.'
 

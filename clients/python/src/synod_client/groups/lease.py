@@ -4,6 +4,7 @@ import asyncio
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from datetime import timedelta
 from typing import Any, Literal
 
 from ..frames import FrameRecord, RecordsFrame
@@ -20,7 +21,7 @@ class Outcome:
     """The fields of its ack. They stay within the broker's bounds, because an invalid ack would end the subscription."""
 
 
-def failed(reason: object = None, delay: float | None = None, park: bool = False) -> Outcome:
+def failed(reason: object = None, delay: float | timedelta | None = None, park: bool = False) -> Outcome:
     if reason is not None:
         reason = (
             reason_for(reason) if isinstance(reason, BaseException) else cut(str(reason), REASON_BYTES_MAX)
@@ -29,12 +30,13 @@ def failed(reason: object = None, delay: float | None = None, park: bool = False
     return Outcome("failed", without_none({**members, "reason": reason}))
 
 
-def released(delay: float | None = None) -> Outcome:
+def released(delay: float | timedelta | None = None) -> Outcome:
     return Outcome("released", without_none({"delayMs": _delay_ms(delay)}))
 
 
-def _delay_ms(delay: float | None) -> int | None:
-    return None if delay is None else math.ceil(min(max(0, delay), _DELAY_MAX) * 1_000)
+def _delay_ms(delay: float | timedelta | None) -> int | None:
+    seconds = delay.total_seconds() if isinstance(delay, timedelta) else delay
+    return None if seconds is None else math.ceil(min(max(0, seconds), _DELAY_MAX) * 1_000)
 
 
 DONE = Outcome("done")

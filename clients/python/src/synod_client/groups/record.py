@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field, fields
+from datetime import timedelta
 from typing import Any, Self
 
 from ..records import Record, Value
@@ -73,7 +74,11 @@ class GroupRecord(Record[Value]):
         self._settle(self._lease, DONE)
 
     def fail(
-        self, reason: str | BaseException | None = None, *, delay: float | None = None, park: bool = False
+        self,
+        reason: str | BaseException | None = None,
+        *,
+        delay: float | timedelta | None = None,
+        park: bool = False,
     ) -> None:
         """
         Counts the attempt. The record is delivered again after `delay` seconds (at most 12 hours; default: the group's
@@ -83,7 +88,7 @@ class GroupRecord(Record[Value]):
         park = park or (isinstance(reason, BaseException) and is_permanent(reason))
         self._settle(self._lease, failed(reason, delay, park))
 
-    def release(self, *, delay: float | None = None) -> None:
+    def release(self, *, delay: float | timedelta | None = None) -> None:
         """
         Gives the record back without counting the attempt. It is delivered again after `delay` seconds: by default one, at
         most 12 hours.

@@ -48,7 +48,7 @@ final class ErrorCases {
     SynodProblem problem = problemOf(() -> client.produceBytes(TOPIC, value, "application/octet-stream"));
     same(problem.status(), 413);
     same(problem.code(), "record-too-large");
-    same(problem.sideEffectsArePossible(), false);
+    same(problem.sideEffectsPossible(), false);
   }
 
   static void unavailable(List<String> urls) {
@@ -62,7 +62,7 @@ final class ErrorCases {
       SynodClient once = lonely.with(new CallOptions(Duration.ofSeconds(5), 1));
       SynodProblem problem = problemOf(() -> once.produce(topic, records, options));
       same(problem.status(), 503);
-      same(problem.sideEffectsArePossible(), false);
+      same(problem.sideEffectsPossible(), false);
       same(problem.isRetryable(), true);
       check(Set.of("no-quorum", "no-leader").contains(problem.code()), problem.code());
       check(problem.retryAfter() != null, "It does not say when to try again.");

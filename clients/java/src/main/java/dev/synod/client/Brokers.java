@@ -208,7 +208,7 @@ final class Brokers implements Interceptor {
     if (failure instanceof NoResponse noResponse) {
       return noResponse.wasSent();
     }
-    return !(failure instanceof SynodProblem problem) || problem.sideEffectsArePossible();
+    return !(failure instanceof SynodProblem problem) || problem.sideEffectsPossible();
   }
 
   private static boolean canBeSentAgain(Request request, SynodException failure) {
@@ -217,7 +217,7 @@ final class Brokers implements Interceptor {
     }
     if (failure instanceof SynodProblem problem) {
       boolean isWorthAnother = problem.isRetryable() || problem.code().equals("outcome-unknown");
-      return isWorthAnother && (!problem.sideEffectsArePossible() || isHarmlessTwice(request));
+      return isWorthAnother && (!problem.sideEffectsPossible() || isHarmlessTwice(request));
     }
     return failure instanceof NoResponse noResponse && (!noResponse.wasSent() || isHarmlessTwice(request));
   }

@@ -137,7 +137,7 @@ final class SharedRequests {
       String detail = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call: ";
       throw new NoResponse(detail + problem.getMessage(), true, problem);
     }
-    if (!request.isSplit && (problem.isRetryable() || problem.sideEffectsArePossible())) {
+    if (!request.isSplit && (problem.isRetryable() || problem.sideEffectsPossible())) {
       throw problem.forRecords(part.start, part.recordCount);
     }
     // This call has stored nothing, so it can go on with a key of its own.

@@ -157,7 +157,7 @@ public final class SynodClient implements AutoCloseable {
 
   /**
    * Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries store
-   * nothing twice. After a SynodProblem with {@code sideEffectsArePossible}, or NoResponse with {@code wasSent}, the records may
+   * nothing twice. After a SynodProblem with {@code sideEffectsPossible}, or NoResponse with {@code wasSent}, the records may
    * have been stored: call again with the same idempotency key before it expires (10 minutes by default).
    * <p>Concurrent calls share requests, unless they have an idempotency key, an input or a condition.
    */

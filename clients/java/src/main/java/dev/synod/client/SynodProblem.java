@@ -52,7 +52,7 @@ public final class SynodProblem extends SynodException {
   }
 
   /** Something may have been stored or changed although the call failed. */
-  public boolean sideEffectsArePossible() {
+  public boolean sideEffectsPossible() {
     return !text(members, "sideEffects").equals("none");
   }
 

@@ -225,7 +225,7 @@ public class SharedRequestsTest {
     assertEquals(List.of(0), early.offsets());
     assertEquals(List.of(9), late.offsets());
     assertEquals("no-quorum", failed.failure(SynodProblem.class).code());
-    assertTrue(failed.failure(SynodProblem.class).sideEffectsArePossible());
+    assertTrue(failed.failure(SynodProblem.class).sideEffectsPossible());
     SynodProblem problem = partial.failure(SynodProblem.class);
     assertEquals(JsonParser.parseString(partialAppend(receipt(1), NO_QUORUM)), problem.members());
   }
