@@ -350,10 +350,12 @@ function lint(folder: string): LintReport {
 describe('the linter', () => {
   test('looks at every module and sees each kind of violation', (t) => {
     const folder = tempDir(t)
-    for (const name of ['src', 'scripts', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
+    for (const name of ['scripts', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
       cpSync(name, join(folder, name), { recursive: true })
     symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
-    for (const [path, , source] of PLANTED) {
+    // `npm run check` lints the real modules. Empty ones are enough to show that no path is ignored.
+    const empty = sources.map((path) => [path, '', ''] as const)
+    for (const [path, , source] of [...empty, ...PLANTED]) {
       mkdirSync(join(folder, dirname(path)), { recursive: true })
       writeFileSync(join(folder, path), source)
     }
