@@ -8,7 +8,7 @@ import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
-import { client, cluster, other } from './cluster.ts'
+import { client, cluster, other } from '../support/topic-cluster.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]

@@ -4,7 +4,7 @@ import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/topic-cluster.ts'
 
 type Asked = Sparse<Request<'CreateTopics'>['topics'][number]>
 

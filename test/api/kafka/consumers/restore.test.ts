@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from '../../../support/runner/tiers.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
-import { eventually } from '../../../support/eventually.ts'
+import { eventually, within } from '../../../support/eventually.ts'
 import { subscription, WireMember } from '../groups/wire-member.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/group-cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
 
 test('consumers of all three protocols wait for a topic that is being restored, and create no group in it @long', async () => {
@@ -21,7 +21,10 @@ test('consumers of all three protocols wait for a topic that is being restored, 
   assert.deepEqual([await consumer.partitionsIn(live), await consumer.partitionsIn(topic)], [[0], []])
   const { assignment } = await new WireSharer(client, 'waits-share', 'm').join(topic, live)
   assert.deepEqual(assignment!.topicPartitions, [{ topicId: live.kafkaId, partitions: [0] }])
-  assert.deepEqual(await (await fetch(`${path}/copy/groups`)).json(), { items: [] })
+  // The list needs a coordinator for every shard.
+  await within(30_000, async () =>
+    assert.deepEqual(await (await fetch(`${path}/copy/groups`)).json(), { items: [] }),
+  )
 
   const headers = { 'content-type': 'application/json' }
   assert.equal(

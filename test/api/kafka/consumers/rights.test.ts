@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { connectWith, newKey } from '../support/logins.ts'
-import { configure } from './cluster.ts'
+import { configure } from './configure.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = KAFKA_ERROR

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { LAYOUTS } from '../../../../src/api/kafka/wire/generated/layouts.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { client, cluster, orders } from './cluster.ts'
+import { client, cluster, orders } from '../support/group-cluster.ts'
 import { errorName, subscription, WireMember } from './wire-member.ts'
 import { test } from '../../../support/runner/tiers.ts'
 

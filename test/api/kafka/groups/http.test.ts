@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/group-cluster.ts'
 import { WireMember } from './wire-member.ts'
 import { test } from '../../../support/runner/tiers.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
-import { cluster } from './cluster.ts'
+import { cluster } from '../support/group-cluster.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
 async function produce(topic: string, partition: number, values: readonly string[]): Promise<void> {

@@ -15,7 +15,7 @@ import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/re
 import { WireClient } from '../support/wire-client.ts'
 import { test } from '../../../support/runner/tiers.ts'
 // A module that starts a cluster must load before the first test of this folder's process is defined.
-import './cluster.ts'
+import '../support/topic-cluster.ts'
 
 const LONG = { maxWaitMs: 60_000 }
 const SOON = { timeout: 30_000 }

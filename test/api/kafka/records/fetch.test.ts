@@ -3,7 +3,7 @@ import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually, within } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/topic-cluster.ts'
 import { appendUndecided } from './undecided.ts'
 import { test } from '../../../support/runner/tiers.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/topic-cluster.ts'
 import { appendUndecided } from './undecided.ts'
 import { test } from '../../../support/runner/tiers.ts'
 

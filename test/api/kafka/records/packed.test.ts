@@ -6,7 +6,7 @@ import { eventually, within } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { fetchFrom, GZIPPED, produceTo, recordBatch } from '../support/record-batches.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/topic-cluster.ts'
 import { JAVA_BATCHES } from './samples.ts'
 
 const MIB = 1024 * 1024

@@ -3,7 +3,7 @@ import kafkajs from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, GZIPPED, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
-import { client, cluster } from './cluster.ts'
+import { client, cluster } from '../support/topic-cluster.ts'
 import { JAVA_BATCHES, zstdBomb } from './samples.ts'
 import { test } from '../../../support/runner/tiers.ts'
 

@@ -1,6 +1,6 @@
 import type { Topic } from '../../../../src/base/topic.ts'
 import { textRecord } from '../../../support/cluster.ts'
-import { cluster } from './cluster.ts'
+import { cluster } from '../support/topic-cluster.ts'
 
 /** Appends to partition 0 in a transaction that stays open for up to 5 s. Its marker takes no offset. */
 export async function appendUndecided(topic: Topic, values: readonly string[]) {

@@ -1,9 +1,4 @@
-import { after } from 'node:test'
-import { startKafkaCluster } from '../support/kafka-cluster.ts'
-
-/** The files of this folder run in one process, and share these. */
-export const cluster = await startKafkaCluster({ after }, 3, { groupShards: '2' })
-export const client = await cluster.connectShared()
+import { client } from '../support/group-cluster.ts'
 
 /** Sets Kafka's settings of a group, and returns the error code. Null restores a default. */
 export async function configure(
