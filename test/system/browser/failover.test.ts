@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
@@ -87,7 +88,7 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
 
 test('the page does not pretend to be live', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const cluster = await startDev(t, { args: ['--no-restart'] })
+  const cluster = await startLocalDev(t)
   const { port } = new URL(cluster.broker('1').url)
   let refusesSockets = false
   const connections = new Set<Socket>()
@@ -126,7 +127,7 @@ test('the page does not pretend to be live', WITH_BROWSER, async (t) => {
       if (response)
         await route.fulfill({ response, headers: { ...response.headers(), 'synod-cluster': 'another' } })
     })
-    cluster.kill('1')
+    await cluster.stopBroker('1')
     await page.getByText('No broker responds.').waitFor()
     await page.unrouteAll({ behavior: 'ignoreErrors' })
     await heading('Broker 1 is down. Writes continue.')

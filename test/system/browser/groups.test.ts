@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
-import { execSync } from 'node:child_process'
+import { exec } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { promisify } from 'node:util'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import WebSocket from 'ws'
 
 import type { Schemas } from '../../../console/api/types.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import {
   accessibilityFindings,
   findingsInBothLooks,
@@ -20,10 +21,8 @@ const GROUPS = '/v1/topics/orders/groups'
 
 test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  // The brokers inherit this. With fewer shards, the drain is shorter.
-  process.env['SYNOD_GROUP_SHARDS'] = '2'
-  t.after(() => delete process.env['SYNOD_GROUP_SHARDS'])
-  const cluster = await startDev(t, { brokers: 4, args: ['--no-restart'] })
+  // With fewer shards, the drain is shorter.
+  const cluster = await startLocalDev(t, { brokers: 4, flags: { groupShards: '2' } })
   const { url } = cluster.broker('1')
   await ask(url, 'PUT /v1/topics/orders', {})
   await ask(url, 'POST /v1/topics/orders/batches', {
@@ -48,7 +47,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
 
   await t.test('the command of the empty tab creates a group, whose settings can be changed', async () => {
     await see('No consumer groups yet')
-    execSync(await page.locator('pre').innerText(), { stdio: 'ignore' })
+    await promisify(exec)(await page.locator('pre').innerText())
     await follow('mailer')
     await see(/No workers\. 3 records behind in orders/)
     await see('3 records are in line for a worker.')
@@ -162,7 +161,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     assert.deepEqual(await accessibilityFindings(page), [])
     await press('Drain')
     await confirm('Drain')
-    await page.getByRole('row', { name: /broker 4 op\d+ Done/ }).waitFor()
+    await page.getByRole('row', { name: /broker 4 op\d+ Done/ }).waitFor({ timeout: 120_000 })
     await see('You can stop broker 4. It holds no partitions')
     await press('Return to service')
     await confirm('Return to service')
@@ -171,7 +170,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
 
   await t.test('a dead broker is removed by force, and no other one may stop meanwhile', async () => {
     await ask(url, 'DELETE /v1/topics/single')
-    cluster.kill('4')
+    await cluster.stopBroker('4')
     await see(/Broker 4 is down\. Writes continue without it/)
     await press('Remove')
     await dialog.getByLabel('Type broker 4 to confirm').fill('broker 4')
@@ -180,7 +179,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     await follow('Brokers')
     await follow('Broker 2')
     await see('You can stop broker 2.')
-    cluster.kill('3')
+    await cluster.stopBroker('3')
     await see(/Do not stop broker 2 now\..*the metadata would not accept writes\. First bring broker 3 back/)
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalDev } from '../../support/local-broker.ts'
 import {
   accessibilityFindings,
   openPage,
@@ -24,7 +24,7 @@ const OVERLAPPING_LABELS = `[...document.querySelectorAll('.labels text')].flatM
 
 test('Learn Paxos', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const cluster = await startDev(t, { brokers: 1 })
+  const cluster = await startLocalDev(t, { brokers: 1 })
   const lessons = `${cluster.broker('1').url}/console/learn`
 
   await t.test('a reader rewinds, starts the old leader, and gets the other ending as a link', async (t) => {
@@ -67,7 +67,7 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
     await answer(page, 'It sends prepare')
     await press(page, 'Show all')
     await answer(page, 'Can the last broker')
-    await cluster.killAll()
+    await cluster.stopBroker('1')
     await page.getByRole('link', { name: '9 Your own cluster' }).click()
     await press(page, '7')
     await page.getByRole('button', { name: 'Replay' }).waitFor()
