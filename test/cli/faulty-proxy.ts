@@ -78,6 +78,8 @@ export async function startFaultyProxy(t: TestContext, brokerUrl: string): Promi
     upstream.on('error', () => response.destroy()).end(bytes)
   }
   const { server, url } = await startHttpServer(t, (request, response) => void handle(request, response))
+  // On a busy machine, an idle connection could time out just as a command reuses it.
+  server.keepAliveTimeout = 0
   // WebSockets pass without faults, until `breakConnections`.
   const sockets: Duplex[] = []
   server.on('upgrade', ({ url: path, headers }, socket) => {

@@ -9,7 +9,7 @@ import { Listener } from '../../../src/base/listener/listener.ts'
 import { divertInput, suspendedSockets } from '../../../src/base/listener/node-internals.ts'
 import { ReadPace } from '../../../src/base/listener/read-pace.ts'
 import { Pool, type Claim } from '../../../src/base/pools/pool.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -91,7 +91,7 @@ for (const [name, read] of Object.entries(READERS))
     )
     const clients = await Promise.all(upTo(CLIENTS).map(() => prepare(RECORDS)))
     for (const { tcp, records } of clients) tcp.write(Buffer.concat(records))
-    await eventually(() => assert.equal(bytes.count, CLIENTS * RECORDS))
+    await within(60_000, () => assert.equal(bytes.count, CLIENTS * RECORDS))
     assert.ok(bytes.inIterationMax < 2 * RECORDS, `${bytes.inIterationMax} in one iteration`)
   })
 

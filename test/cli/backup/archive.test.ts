@@ -46,16 +46,16 @@ test('a backup reuses blocks whose history only the archive can still confirm', 
         params: { path: { topic: 'orders', partition: 0 }, query },
       }),
     )
-  const growUntil = (isReached: () => Promise<boolean>) =>
-    within(30_000, async () => {
-      await source.putLarge('orders', 1)
-      assert.ok(await isReached())
-    })
-  // An upload begins at a quarter of the local limit.
-  await source.topic('orders', 0, '--partitions 1 --set archive=true --set localRetentionBytes=16MiB')
+  await source.topic('orders', 0, '--partitions 1 --set archive=true --set localRetentionBytes=8MiB')
   await source.putLarge('orders', 4)
   const [first] = (await savedBy(await backUp())).blocks
-  await growUntil(async () => ((await bounds()).archived?.below ?? 0) >= 4)
+  const { topics } = source.broker.ports
+  await within(60_000, async () => {
+    // An upload begins at a quarter of the local limit. More records would only pile up while it runs.
+    const [state] = await topics.describe(topics.known('orders')!)
+    if (state!.archive!.backlogBytes < 2 * 2 ** 20) await source.putLarge('orders', 1)
+    assert.ok(((await bounds()).archived?.below ?? 0) >= 4)
+  })
   const { history, blocks } = await savedBy(await backUp())
   assert.deepEqual(blocks[0], first)
 

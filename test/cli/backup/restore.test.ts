@@ -104,6 +104,7 @@ test('a restore continues after an interruption at any of its writes', async (t)
   await source.putLarge('b', 2)
   await createQueue(source, 'a')
   await backUp()
+  const expected = { a: await source.exported('a'), b: await source.exported('b') }
   let stopCount = 0
   for (let isWhole = false; !isWhole; stopCount++) {
     let writesLeft = stopCount
@@ -121,8 +122,8 @@ test('a restore continues after an interruption at any of its writes', async (t)
       })
     }
     if (!isWhole) assert.match(await restore(), /\n[ab] +1 +1 +2/)
-    for (const name of ['a', 'b']) {
-      assert.equal(await fresh.exported(name), await source.exported(name))
+    for (const [name, records] of Object.entries(expected)) {
+      assert.equal(await fresh.exported(name), records)
       await fresh.put(name, { text: 'open' })
     }
     assert.match(await fresh.direct('group list a'), /mailer/)
@@ -134,7 +135,7 @@ test('a restore continues after an interruption at any of its writes', async (t)
   fresh.proxy.fault = ({ method, path }) =>
     method !== 'GET' && lost.size < lost.add(method + path).size ? 'lost-response' : undefined
   assert.match(await restore(), /Restored 2 topics, 4 records/)
-  assert.equal(await fresh.exported('b'), await source.exported('b'))
+  assert.equal(await fresh.exported('b'), expected.b)
 })
 
 test('--until cuts the records, moves groups back, and uses the first backup after that time', async (t) => {

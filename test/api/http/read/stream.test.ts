@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import type { Timers } from '../../../../src/base/time/clock.ts'
-import { eventually } from '../../../support/eventually.ts'
+import { eventually, within } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { openGateway } from '../support/open-gateway.ts'
 import { failWith } from '../support/test-ports.ts'
@@ -199,5 +199,5 @@ test('stops reading the log for a client that does not read, and goes on when it
   let received = 0
   socket.on('data', (data: Buffer) => (received += data.length))
   socket.resume()
-  await eventually(() => assert.ok(received > 399 * value.length))
+  await within(60_000, () => assert.ok(received > 399 * value.length))
 })

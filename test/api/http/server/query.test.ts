@@ -3,17 +3,15 @@ import fc from 'fast-check'
 
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
 import { durationParameter, integerParameter } from '../../../../src/api/http/api/parameters.ts'
+import { anyCharacter } from '../../../support/any-character.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
 test('any value survives encoding @long', () => {
   fc.assert(
-    fc.property(
-      fc.string({ unit: 'binary' }).filter((text) => !/\p{Surrogate}/u.test(text)),
-      (value) => {
-        assert.equal(parseQuery(`key=${encodeURIComponent(value)}`, ['key']).get('key'), value)
-        assert.equal(parseQuery(new URLSearchParams({ key: value }).toString(), ['key']).get('key'), value)
-      },
-    ),
+    fc.property(fc.string({ unit: anyCharacter }), (value) => {
+      assert.equal(parseQuery(`key=${encodeURIComponent(value)}`, ['key']).get('key'), value)
+      assert.equal(parseQuery(new URLSearchParams({ key: value }).toString(), ['key']).get('key'), value)
+    }),
   )
 })
 

@@ -40,9 +40,10 @@ test('finds every flipped bit of what LevelDB reads of a table @long', async (t)
   for (let at = 0; at < table.length; at++) {
     const flipped = Buffer.from(table)
     flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
-    if (isIntactTable(flipped)) unseenCount++
+    if (!isIntactTable(flipped)) continue
+    unseenCount++
     // The footer has unused padding between the two handles and the magic number.
-    if (at < table.length - 48 || at >= table.length - 8) assert.equal(isIntactTable(flipped), false, `${at}`)
+    assert.ok(at >= table.length - 48 && at < table.length - 8, `${at}`)
   }
   assert.ok(unseenCount < 40, `${unseenCount} of ${table.length}`)
 })

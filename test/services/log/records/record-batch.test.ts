@@ -24,9 +24,10 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../../src/services/log/records/record-codec.ts'
 import { batch, key, producer, record } from '../../../replication/entries.ts'
+import { anyCharacter } from '../../../support/any-character.ts'
 import { scaled, test } from '../../../support/runner/tiers.ts'
 
-const text = (maxLength: number, minLength = 0) => fc.string({ unit: 'binary', maxLength, minLength })
+const text = (maxLength: number, minLength = 0) => fc.string({ unit: anyCharacter, maxLength, minLength })
 const optional = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
 const time = fc.integer({ min: -Number.MAX_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER })
 const count = fc.integer({ min: 0, max: 2 ** 52 })

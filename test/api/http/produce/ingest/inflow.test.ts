@@ -27,8 +27,8 @@ test('a slow log causes backpressure: one window is buffered, and nothing is los
   }
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   // More than the sockets between take by themselves.
-  const recordCount = 120_000
-  ingest.send(LINE.repeat(recordCount))
+  const recordCount = 13_500
+  ingest.send(`${JSON.stringify({ text: 'x'.repeat(1_000) })}\n`.repeat(recordCount))
   await eventually(() => assert.ok(gateway.inFlightBytes >= ingestWindowBytesMax))
   assert.ok(ingest.request.writableLength > 0, 'The client still has most of it.')
   release()
