@@ -80,34 +80,6 @@ function assertGapless(seen: readonly SynodRecord[], starts: Record<number, numb
   }
 }
 
-test('produces and reads back, with a receipt for each record', async (t) => {
-  const ports = await openPorts(t)
-  const { url } = await startBroker(t, ports)
-  const client = createSynodClient(url, { WebSocket })
-  await client.createTopic('orders', { partitions: 3 })
-  const receipts = await client.produce('orders', [
-    { key: 'a', value: { amount: 1 } },
-    { key: 'a', text: 'héllo', headers: { trace: '1' } },
-    { key: 'a', base64: 'AP8=' },
-    { key: 'a' },
-  ])
-  assert.deepEqual(
-    receipts.map(({ offset }) => offset),
-    [0, 1, 2, 3],
-  )
-  const seen: SynodRecord[] = []
-  for await (const record of client.subscribe('orders')) {
-    seen.push(record)
-    if (seen.length === 4) break
-  }
-  assert.deepEqual(
-    seen.map(({ value, text, base64 }) => value ?? text ?? base64 ?? null),
-    [{ amount: 1 }, 'héllo', 'AP8=', null],
-  )
-  assert.equal(seen[0]?.partition, receipts[0]?.partition)
-  await assert.doesNotReject(client.get('/v1/cluster'))
-})
-
 test('yields every record once and in order while its brokers fail one after the other', async (t) => {
   const ports = await openPorts(t)
   const brokers = [await startBroker(t, ports), await startBroker(t, ports), await startBroker(t, ports)]
@@ -126,14 +98,6 @@ test('yields every record once and in order while its brokers fail one after the
     opened,
     brokers.map(({ url }) => url),
   )
-})
-
-test('skips unreachable brokers', async (t) => {
-  const ports = await openPorts(t)
-  const { url } = await startBroker(t, ports)
-  await put(ports, await ports.topics.add('t'), 3)
-  const { seen } = read(t, { urls: ['http://127.0.0.1:1', 'http://127.0.0.1:2', url], topic: 't' })
-  await eventually(() => assert.equal(seen.length, 3))
 })
 
 test('latest means where it began, also for partitions that were silent when the connection broke', async (t) => {

@@ -25,7 +25,7 @@ export class LoadProducer {
   readonly acknowledged: Acknowledged[] = []
   /** Longest time between two acknowledgements, ms. */
   longestGapMs = 0
-  #urls: () => readonly string[]
+  readonly #urls: () => readonly string[]
   readonly #topic: string
   readonly #name: string
   readonly #form: 'key' | 'sequence'
@@ -49,11 +49,6 @@ export class LoadProducer {
     this.#form = options.form ?? 'key'
     this.#pauseMs = options.pauseMs ?? 0
     this.#done = this.#run()
-  }
-
-  /** Brokers that came up at other addresses. */
-  redirect(urls: () => readonly string[]): void {
-    this.#urls = urls
   }
 
   /** Finishes the value in flight. */

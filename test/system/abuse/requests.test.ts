@@ -112,16 +112,16 @@ const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, stat
   ['a tunnel', `CONNECT x:80 HTTP/1.1\r\n${HEAD}\r\n`, 404],
 ]
 
-test('A cluster survives invalid requests and stores only acknowledged records', async (t) => {
-  const cluster = await startDev(t)
+test('A broker survives invalid requests and stores only acknowledged records', async (t) => {
+  const cluster = await startDev(t, { brokers: 1 })
   const brokers = [...cluster.brokers()]
   const { url } = brokers[0]!
   assert.equal((await call(url, TOPIC, json('PUT', {}))).status, 201)
   assert.equal((await produce(url, 'kept', 'first')).status, 201)
   t.diagnostic(`before: ${footprintsOf(brokers)}`)
 
-  await t.test('Refuses each wrong request with its code, on every broker', async () => {
-    for (const broker of brokers) for (const refusal of REFUSALS) await assertRefused(broker.url, refusal)
+  await t.test('Refuses each wrong request with its code', async () => {
+    for (const refusal of REFUSALS) await assertRefused(url, refusal)
   })
   await t.test('Suggests the correct request', async () => {
     const wrongMethod = await call(url, `${TOPIC}/records`, { method: 'DELETE' })

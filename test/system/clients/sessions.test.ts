@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
-import { busiestLeader, createTopic, topicOf } from '../api.ts'
+import { busiestLeader, createTopic } from '../api.ts'
 import { assertAcknowledged } from '../assert-stored.ts'
 import { acknowledgedBeyond, startProducers, type Acknowledged } from '../producers.ts'
-import { restartGently } from '../rolling.ts'
+import { backInSync, restartGently } from '../rolling.ts'
 import { SessionProducer } from '../session-producer.ts'
 import { SessionReader } from '../session-reader.ts'
 
@@ -31,10 +31,7 @@ test('rule 6: a session notices no killed leader, and continues at another broke
   await acknowledgedBeyond(producers, 200)
   await overSession.stop()
   assert.ok(overSession.acknowledged.length > 0)
-  await within(30_000, async () => {
-    assert.notEqual(cluster.broker(killed.id).pid, killed.pid, 'the killed broker is back')
-    for (const { inSync } of (await topicOf(staying!.url, TOPIC)).partitions) assert.equal(inSync?.length, 3)
-  })
+  await backInSync(cluster, killed, TOPIC)
   assert.deepEqual([ofStopped.goawayCount, ofStopped.closeCodes], [0, []])
 
   await restartGently(cluster, stopped!.id, TOPIC)

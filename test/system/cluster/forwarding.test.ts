@@ -4,7 +4,7 @@ import { WebSocket } from 'ws'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { startLocalDev } from '../../support/local-broker.ts'
-import { call, createTopic, produce, topicOf } from '../api.ts'
+import { json, call, createTopic, produce, topicOf } from '../api.ts'
 
 test('Answers every call on every broker, also on those that hold no replica', async (t) => {
   const cluster = await startLocalDev(t, { brokers: 5 })
@@ -53,6 +53,29 @@ test('Answers every call on every broker, also on those that hold no replica', a
   const once = () => produce(urls[0]!, 'orders', 'once', { 'idempotency-key': 'once' })
   assert.ok((await once()).headers.has('record-slot'))
   assert.equal((await once()).headers.get('record-slot'), null, 'a duplicate names no slot')
+
+  /** Sends the same request to all brokers at once. */
+  const race = async (headers: Record<string, string>, value = 'raced') =>
+    pluck(await Promise.all(urls.map((url) => produce(url, 'orders', value, headers))), 'status').sort()
+  const sequence = (epoch: number, seq: number) => ({
+    'producer-id': 'till',
+    'producer-epoch': `${epoch}`,
+    'producer-seq': `${seq}`,
+  })
+  assert.deepEqual(await race({ 'expected-offset': '6' }), [201, 412, 412, 412, 412])
+  assert.deepEqual(await race({ 'idempotency-key': 'raced' }), [200, 200, 200, 200, 201])
+  assert.deepEqual(await race({ 'idempotency-key': 'raced' }, 'other'), [422, 422, 422, 422, 422])
+  assert.deepEqual(await race(sequence(2, 0)), [200, 200, 200, 200, 201])
+  assert.deepEqual(await race(sequence(2, 2)), [409, 409, 409, 409, 409])
+  assert.deepEqual(await race(sequence(1, 0)), [403, 403, 403, 403, 403])
+  const ifMatch = { 'if-match': (await call(urls[0]!, '/v1/topics/orders')).headers.get('etag')! }
+  const closing = urls.map((url) =>
+    call(url, '/v1/topics/orders', json('PATCH', { config: { closed: true } }, ifMatch)),
+  )
+  assert.deepEqual(pluck(await Promise.all(closing), 'status').sort(), [200, 412, 412, 412, 412])
+  await eventually(async () =>
+    assert.deepEqual(await race({ 'expected-offset': '99' }), [409, 409, 409, 409, 409]),
+  )
 })
 
 function subscribe(

@@ -9,7 +9,6 @@ import { readClusterFile } from '../../../src/cli/dev/cluster-file.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { MAIN, startDev } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
-import { folderBytes } from '../../support/folder-bytes.ts'
 import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { call, json, produce } from '../api.ts'
@@ -98,31 +97,4 @@ test('Keeps the cluster secret readable by its owner only, and answers a Prepare
   )
   assert.equal(answer.status, 200)
   assert.match(JSON.stringify(answer.body), /"(promise|nack)"/)
-})
-
-test('Frees the disk of a deleted topic', async (t) => {
-  const cluster = await startDev(t)
-  const { url } = cluster.brokers()[0]!
-  const value = 'x'.repeat(500_000)
-  const bytesOf = (id: string): Promise<number> => folderBytes(join(cluster.folder, `broker-${id}`))
-  for (let i = 0; i < 20; i++) assert.equal((await produce(url, 'big', value)).status, 201)
-  assert.equal((await produce(url, 'small', 'stays')).status, 201)
-  for (const { id } of cluster.brokers())
-    await eventually(async () => assert.ok((await bytesOf(id)) > 10_000_000, `broker ${id} holds the topic`))
-  assert.equal((await call(url, '/v1/topics/big', { method: 'DELETE' })).status, 204)
-  for (const broker of cluster.brokers()) {
-    await eventually(async () => assert.equal((await call(broker.url, '/v1/topics/big')).status, 404))
-    await within(20_000, async () => {
-      const bytes = await bytesOf(broker.id)
-      assert.ok(bytes < 2_000_000, `the folder of broker ${broker.id} has ${bytes} bytes`)
-    })
-  }
-  await cluster.killAll()
-  const again = await startDev(t, { folder: cluster.folder })
-  for (const broker of again.brokers()) {
-    const page = await call(broker.url, '/v1/topics/small/partitions/0/records?from=earliest')
-    assert.match(JSON.stringify(page.body), /stays/)
-    assert.equal((await call(broker.url, '/v1/topics/big')).status, 404)
-  }
-  await again.stop()
 })

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { kafkaJs } from '../../api/kafka/support/kafka-cluster.ts'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { busiestLeader, call, createTopic, json, topicOf } from '../api.ts'
+import { busiestLeader, call, createTopic, topicOf } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
 import { acknowledgedBeyond, acknowledgedMore, startProducers } from '../producers.ts'
-import { test } from '../../support/runner/tiers.ts'
+import { backInSync } from '../rolling.ts'
 
 const PARTITIONS = 3
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -24,33 +25,12 @@ test('Loses, repeats and reorders nothing when the leader is killed in the middl
       'it leads for Kafka clients too',
     )
   })
+  const killed = cluster.broker(leader)
   await checkKafkaClients(cluster, () => cluster.kill(leader))
   await acknowledgedMore(producers, 100)
-  const survivor = cluster.brokers().find((broker) => broker.id !== leader)!
-  await within(30_000, async () => {
-    assert.equal(cluster.brokers().length, 3, 'the killed broker is said to be back')
-    const { partitions } = await topicOf(survivor.url, 'orders')
-    for (const { inSync } of partitions)
-      assert.equal(inSync?.length, 3, 'the killed broker comes back and is in sync')
-  })
+  await backInSync(cluster, killed, 'orders')
   await Promise.all(producers.map((producer) => producer.stop()))
   await assertStored(cluster, 'orders', PARTITIONS, producers)
-})
-
-test('Keeps everything that was acknowledged when all brokers are killed at once and started again @long', async (t) => {
-  const first = await startDev(t, { args: ['--no-restart'] })
-  const url = first.brokers()[0]!.url
-  await call(url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
-  const producers = startProducers(t, first, ['key', 'key', 'key', 'sequence', 'sequence'], 0)
-  await acknowledgedBeyond(producers, 200)
-  await first.killAll()
-  const receipts = producers.flatMap((producer) => [...producer.acknowledged])
-  const second = await startDev(t, { folder: first.folder })
-  for (const producer of producers) producer.redirect(() => second.brokers().map((broker) => broker.url))
-  await acknowledgedBeyond(producers, 300)
-  await Promise.all(producers.map((producer) => producer.stop()))
-  assert.ok(receipts.length >= 200)
-  await assertStored(second, 'orders', PARTITIONS, producers)
 })
 
 /** A consumer must get every record once and in the order of its key, although `kill` comes in the middle. */

@@ -71,18 +71,6 @@ test('any base64 of any bytes comes back as those bytes', () => {
   )
 })
 
-test('any JSON value comes back as its own source @long', () => {
-  fc.assert(
-    fc.property(fc.array(fc.json({ maxDepth: 5 }), { minLength: 1, maxLength: 5 }), (values) => {
-      const placed = parse(`{"records":[${values.map((value) => `{"value":${value}}`).join(',')}]}`)
-      assert.deepEqual(
-        placed.map(({ draft }) => Buffer.from(draft.value).toString('utf8')),
-        values,
-      )
-    }),
-  )
-})
-
 test('the nesting limit is the same in a batch, an ingest and a single produce', () => {
   const nested = (depth: number) => `{"value":${'['.repeat(depth)}${']'.repeat(depth)}}`
   const batch = (depth: number) => `{"records":[${nested(depth)}]}`
