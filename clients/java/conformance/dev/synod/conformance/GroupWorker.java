@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import okhttp3.ConnectionSpec;
@@ -132,10 +133,10 @@ final class GroupWorker {
         }
         case "throw" -> throw errorOf(argument == null ? "plain" : argument);
         case "block" -> block(durationOf(argument));
-        case "produce" -> System.out.println("output " + idOf(record) + " " + produce(record));
+        case "produce" -> printOutput(record, () -> produce(record));
         case "transact" -> {
           List<GroupRecord> done = records.stream().filter(each -> each.offset() >= record.offset()).toList();
-          System.out.println("output " + idOf(record) + " " + transact(done));
+          printOutput(record, () -> transact(done));
         }
         default -> {
           settle(record, words[0], argument);
@@ -171,6 +172,11 @@ final class GroupWorker {
       case "null" -> null;
       default -> boom;
     };
+  }
+
+  /** The call gets its own thread, because the interrupt of a lost handler can come after {@code whenLost}, or still be pending. */
+  private static void printOutput(GroupRecord record, Supplier<String> call) {
+    System.out.println("output " + idOf(record) + " " + CompletableFuture.supplyAsync(call, GroupWorker::inBackground).join());
   }
 
   private String produce(GroupRecord input) {
