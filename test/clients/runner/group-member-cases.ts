@@ -64,10 +64,14 @@ export async function handover(scene: GroupScene): Promise<void> {
   const ids = await scene.create(2, 1)
   const first = scene.start('work', { member: 'named' })
   await first.holds(2)
+  // The status of a queue does not show that a worker is stopping. The ack shows that it has read both commands.
+  if (scene.isQueue) first.stop()
   first.finish('1@0')
   await scene.until(({ lag }) => lag === 1)
-  first.stop()
-  if (!scene.isQueue) await scene.until(({ partitions }) => partitions[1]!.owner === undefined)
+  if (!scene.isQueue) {
+    first.stop()
+    await scene.until(({ partitions }) => partitions[1]!.owner === undefined)
+  }
   const second = scene.start('work')
   second.finishAll()
   // The first worker is still busy.

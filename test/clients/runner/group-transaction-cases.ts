@@ -34,6 +34,8 @@ export async function lostInput(scene: GroupScene): Promise<void> {
   first.signal('SIGSTOP')
   const second = scene.start('work')
   await second.holds(1)
+  // On a busy machine, the second worker could lose a short lease too.
+  await scene.call('PATCH', '', { config: { leaseMs: PATIENCE_MS } })
   first.signal('SIGCONT')
   await first.loses('0@0')
   assert.equal(await first.produce('0@0', 'transact'), 'delivery-lost')
