@@ -35,13 +35,6 @@ const SILENCE_MS = 180_000
 const PARTS = ['checks', 'script', 'groups', 'access', 'examples'] as const
 
 type Subject = Language | 'examples'
-/** Runs the cases of one language against brokers of its own, whose data is in the folder. */
-type Suite = (
-  program: string,
-  folder: string,
-  onCase: (result: CaseResult) => void,
-  only: RegExp,
-) => Promise<void>
 
 const flag = { type: 'boolean', default: false } as const
 const { values: options, positionals } = parseArgs({
@@ -109,30 +102,21 @@ async function step(
   return status === 0
 }
 
-const runScriptCases: Suite = async (program, folder, onCase) => {
-  const cluster = await ConformanceCluster.start(folder, { '--webhooks-allow': 'loopback' })
-  const stub = await startStubBroker()
-  try {
-    const command = ['sh', program, cluster.urls.join(','), stub.url] as const
-    const { cases, faults } = await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS })
-    cases.forEach(onCase)
-    for (const detail of faults) onCase({ name: 'script', isPassed: false, detail, tookMs: 0 })
-  } finally {
-    stub.stop()
-    await cluster.stop()
+/** A script kills brokers and has fixed topics, so each language gets a new cluster. */
+const runScripts: typeof runGroupCases = async (built, folder, onCase) => {
+  for await (const language of built) {
+    const cluster = await ConformanceCluster.start(join(folder, language))
+    const stub = await startStubBroker()
+    try {
+      const command = ['sh', scriptOf(language, 'conformance/run'), cluster.urls.join(','), stub.url] as const
+      const { cases, faults } = await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS })
+      for (const result of cases) onCase(language, result)
+      for (const detail of faults) onCase(language, { name: 'script', isPassed: false, detail, tookMs: 0 })
+    } finally {
+      stub.stop()
+      await cluster.stop()
+    }
   }
-}
-
-/** Gives `run` a folder for its brokers, which is kept if a case has failed. */
-async function inFolder(run: (folder: string, onCase: typeof report) => Promise<void>): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
-  let hasFailed = false
-  await run(folder, (subject, result) => {
-    hasFailed ||= !result.isPassed
-    report(subject, result)
-  })
-  if (hasFailed) console.log(`The brokers' logs and data are in ${folder}.`)
-  else rmSync(folder, { recursive: true, force: true })
 }
 
 /** The clients are built one after the other, while the first ones are already being tested. */
@@ -151,21 +135,20 @@ async function* builtLanguages(): AsyncGenerator<Language> {
   for (const [language, isBuilt] of builds) if (await isBuilt) yield language
 }
 
-async function runSuites(suites: Partial<Record<(typeof PARTS)[number], Suite>>): Promise<void> {
-  for await (const language of builtLanguages())
-    for (const suite of parts.flatMap((part) => suites[part] ?? []))
-      await inFolder((folder, onCase) =>
-        suite(scriptOf(language, 'conformance/run'), folder, (result) => onCase(language, result), only),
-      )
-}
-
-async function runGroups(): Promise<void> {
-  if (parts.includes('groups'))
-    await inFolder((folder, onCase) => runGroupCases(builtLanguages(), folder, onCase, only))
-}
-
-async function repeat(run: () => Promise<void>): Promise<void> {
-  for (let round = 0; round < repeats; round++) await run()
+/** Each round gets a folder for its brokers, which is kept if a case has failed. */
+async function runPart(part: (typeof PARTS)[number], run: typeof runGroupCases): Promise<void> {
+  if (!parts.includes(part)) return
+  for (let round = 0; round < repeats; round++) {
+    const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
+    let hasFailed = false
+    const onCase: typeof report = (subject, result) => {
+      hasFailed ||= !result.isPassed
+      report(subject, result)
+    }
+    await run(builtLanguages(), folder, onCase, only)
+    if (hasFailed) console.log(`The brokers' logs and data are in ${folder}.`)
+    else rmSync(folder, { recursive: true, force: true })
+  }
 }
 
 async function runCommands(): Promise<void> {
@@ -193,8 +176,8 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 
 // The cases mostly wait, so they run side by side. The commands get the CPU time that is left.
 await Promise.all([
-  repeat(runGroups),
-  repeat(() => runSuites({ script: runScriptCases, access: runAccessCases })),
+  runPart('groups', runGroupCases),
+  runPart('script', runScripts).then(() => runPart('access', runAccessCases)),
   runCommands(),
 ])
 

@@ -6,8 +6,9 @@ import { within } from '../../support/eventually.ts'
 import { bothPorts, launchTlsCluster } from '../../support/tls/tls-cluster.ts'
 import { AccessScene } from './access-scene.ts'
 import type { Caller } from './caller.ts'
-import { runCases, type CaseResult } from './cases.ts'
+import { explain, runCases, type CaseResult } from './cases.ts'
 import { PATIENCE_MS } from './group-worker.ts'
+import { scriptOf, type Language } from './languages.ts'
 
 const READERS = ['subscribe', 'work'] as const
 const ACTIONS = ['produce', ...READERS] as const
@@ -34,11 +35,11 @@ const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void
   'access-redirect': redirect,
 }
 
-/** Runs those access cases of clients/CONFORMANCE-ACCESS.md whose names match, against a broker of their own. */
+/** Runs those access cases of clients/CONFORMANCE-ACCESS.md whose names match, for one language after the other, against one broker. */
 export async function runAccessCases(
-  program: string,
+  languages: AsyncIterable<Language>,
   folder: string,
-  onCase: (result: CaseResult) => void,
+  onCase: (language: Language, result: CaseResult) => void,
   only: RegExp,
 ): Promise<void> {
   const cluster = await launchTlsCluster({
@@ -46,14 +47,16 @@ export async function runAccessCases(
     brokers: 1,
     flags: (certificates) => [...bothPorts(certificates), '--public-tls-client-ca-file', certificates.caFile],
   })
-  const cases = Object.entries(ACCESS_CASES)
-    .filter(([name]) => only.test(name))
-    .map(([name, accessCase]) => ({
-      name,
-      run: () => failureOf(accessCase, new AccessScene(program, cluster, name)),
-    }))
+  const chosen = Object.entries(ACCESS_CASES).filter(([name]) => only.test(name))
   try {
-    await runCases(cases, AT_ONCE, onCase)
+    for await (const language of languages) {
+      const program = scriptOf(language, 'conformance/run')
+      const cases = chosen.map(([name, accessCase]) => ({
+        name,
+        run: () => failureOf(accessCase, new AccessScene(program, cluster, `${name}-${language}`)),
+      }))
+      await runCases(cases, AT_ONCE, (result) => onCase(language, result))
+    }
   } finally {
     await cluster.stop()
   }
@@ -70,10 +73,7 @@ async function failureOf(
       assert.doesNotMatch(transcript.join('\n'), SECRET, 'A secret was printed.')
     return ''
   } catch (error) {
-    const transcripts = scene.callers.map(
-      ({ transcript }, index) => `\n  caller ${index + 1}: ${transcript.slice(-20).join(' | ')}`,
-    )
-    return `${String(error)}${transcripts.join('')}`
+    return explain(String(error), scene.callers)
   } finally {
     scene.close()
   }

@@ -47,6 +47,14 @@ export interface RunnerCase {
   run(): Promise<string>
 }
 
+/** The last lines of each process, and then the error, because a report keeps only the end of a long text. */
+export function explain(error: string, processes: readonly { readonly transcript: string[] }[]): string {
+  const lines = processes.flatMap(({ transcript }, index) =>
+    transcript.slice(-Math.ceil(30 / processes.length)).map((line) => `  process ${index + 1} ${line}`),
+  )
+  return ['', ...lines, error].join('\n')
+}
+
 /** Starts the cases in their order, and keeps `atOnce` of them running. */
 export async function runCases(
   cases: readonly RunnerCase[],

@@ -1,5 +1,5 @@
 import { GROUP_MODES, type GroupMode } from '../../../src/services/groups/port/settings.ts'
-import { runCases, type CaseResult } from './cases.ts'
+import { explain, runCases, type CaseResult } from './cases.ts'
 import { ConformanceCluster } from './conformance-cluster.ts'
 import * as failures from './group-failure-cases.ts'
 import * as handlers from './group-handler-cases.ts'
@@ -107,10 +107,7 @@ async function failureOf(groupCase: GroupCase, scene: GroupScene): Promise<strin
     await groupCase(scene)
     return ''
   } catch (error) {
-    const transcripts = scene.workers.map(
-      ({ transcript }, index) => `\n  worker ${index + 1}: ${transcript.slice(-40).join(' | ')}`,
-    )
-    return `\n${scene.mode}: ${String(error)}${transcripts.join('')}`
+    return explain(`${scene.mode}: ${String(error)}`, scene.workers)
   } finally {
     scene.close()
   }

@@ -202,9 +202,11 @@ export class GroupScene {
     return (await this.call('GET', '/records?state=parked'))['items'] as { offset: number; reason: string }[]
   }
 
+  /** Asks less and less often, because a long wait is for a lease or for a worker that needs the CPU. */
   until(isReached: (status: GroupStatus) => boolean): Promise<void> {
+    let round = 0
     return within(PATIENCE_MS, async () => {
-      await delay(50)
+      await delay(Math.min(500, 50 * ++round))
       const status = await this.status()
       assert.ok(isReached(status), `The group did not reach ${String(isReached)}: ${JSON.stringify(status)}`)
     })
