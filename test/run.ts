@@ -9,11 +9,12 @@ import { GUARDS, missedGuards } from './support/runner/guards.ts'
 import { Report } from './support/runner/report.ts'
 import { watchTests } from './support/runner/watchdog.ts'
 
-/** These belong to the long tier unless they are guards. Either they need processes, or their faults lose no record and admit no stranger. */
+/** These belong to the long tier unless they are guards. They need processes, or a fault in their subject makes no broker lose a record or admit a stranger. */
 const LONG_FILES = [
   /^system\/|\.solo\./,
-  /^(?:bench|cli|clients|console|docs|spec|tidy)\b/,
-  /^api\/(?:conformance|http\/(?:admin|console|docs|lines)|kafka\/(?:admin|leaders|metadata|records\/client-rack|wire))\b/,
+  /^(?:bench|cli|console|docs|spec|tidy)\b/,
+  /^clients\/(?!typescript-(?:calls|groups))/,
+  /^api\/(?:conformance|http\/(?:admin|console|docs|lines\/produce)|kafka\/(?:admin|leaders|metadata|records\/client-rack))\b/,
   /^(?:consensus\/trace|services\/(?:insight|metadata\/placement)|support\/history)\//,
 ]
 /** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */

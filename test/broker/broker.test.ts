@@ -118,7 +118,7 @@ test('a broker on an IPv6 address advertises a valid URL @long', { skip: !hasIpv
   assert.equal(items[0]?.url, `http://[::1]:${broker.publicPort}`)
 })
 
-test('a broker whose disk fails confirms nothing more and ends with the reason @long', async (t) => {
+test('a broker whose disk fails confirms nothing more and ends with the reason', async (t) => {
   const listen = t.mock.method(Composition.prototype, 'listen')
   const { folder, start } = scene(t)
   const broker = await start(folder())

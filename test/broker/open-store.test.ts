@@ -27,7 +27,7 @@ function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {
   return { folder, warnings, open }
 }
 
-test('a fenced store is set aside unchanged and replaced by an empty one @long', async (t) => {
+test('a fenced store is set aside unchanged and replaced by an empty one', async (t) => {
   const { folder, warnings, open } = opener(t)
   const old = await open()
   const { storeId } = old.identity

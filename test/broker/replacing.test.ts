@@ -86,7 +86,7 @@ test('a broker that lost its disk votes in all its groups again, and then anothe
   await holdsAll(cluster, topic, lost, 'abc')
 })
 
-test('the controller itself comes back with an empty disk @long', async (t) => {
+test('the controller itself comes back with an empty disk', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const lost = controllerOf(cluster)
   await wiped(cluster, lost)

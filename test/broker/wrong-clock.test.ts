@@ -7,7 +7,7 @@ import { test } from '../support/runner/tiers.ts'
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
-test('a leader whose clock is hours ahead deletes nothing that is new @long', async (t) => {
+test('a leader whose clock is hours ahead deletes nothing that is new', async (t) => {
   const { cluster, topic } = await withTopic(t, {}, { retentionMs: HOUR_MS })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   const leader = cluster.leaderOf(topic)
@@ -31,7 +31,7 @@ test('a leader whose clock is ahead still deduplicates retries', async (t) => {
   assert.deepEqual([retry.baseOffset, retry.duplicate], [first.baseOffset, true])
 })
 
-test('heartbeats that a network failure has delayed do not look like a wrong clock @long', async (t) => {
+test('heartbeats that a network failure has delayed do not look like a wrong clock', async (t) => {
   const { cluster } = await withTopic(t)
   const { transport, node, changes } = cluster.broker(1)
   const { handlers } = transport
@@ -46,7 +46,7 @@ test('heartbeats that a network failure has delayed do not look like a wrong clo
   assert.doesNotMatch(changes.join(), /clock/)
 })
 
-test('a broker that starts with a wrong clock is corrected, and logs the beginning and the end @long', async (t) => {
+test('a broker that starts with a wrong clock is corrected, and logs the beginning and the end', async (t) => {
   const { cluster } = await withTopic(t)
   await cluster.stop(1)
   cluster.wallOffsetMs.set(1, HOUR_MS)

@@ -42,7 +42,7 @@ test('an unreadable page is served by another broker, and the damage is repaired
   assert.match(warning ?? '', /1 corrupt log entries \(first: slot 2 of group \d+/)
 })
 
-test('the repair counter does not fall when a topic is deleted @long', async (t) => {
+test('the repair counter does not fall when a topic is deleted', async (t) => {
   const { cluster, id, group } = await withDamage(t)
   await cluster.allReady()
   const { node } = cluster.broker(id)
@@ -71,7 +71,7 @@ test("a broker without a replica reads from a follower if the leader's copy is d
   assert.deepEqual(await cluster.finish(cluster.read(outside, topic, { fromOffset: 1 })), ['second'])
 })
 
-test('without peers, a damaged record is an error and earlier records are still served @long', async (t) => {
+test('without peers, a damaged record is an error and earlier records are still served', async (t) => {
   const { cluster, topic, id } = await withDamage(t)
   await cluster.allReady()
   cluster.isolate(id)
@@ -88,7 +88,7 @@ test('the scrub finds damage in unread entries, and it is repaired @long', async
   assert.deepEqual(cluster.broker(id).failures, [])
 })
 
-test('a page and a time whose index rows are damaged come from another broker; the next start rebuilds the index @long', async (t) => {
+test('a page and a time whose index rows are damaged come from another broker; the next start rebuilds the index', async (t) => {
   const scene = await withTopic(t)
   const { cluster, topic, leader, follower: id } = scene
   for (const value of ['first', 'second']) await cluster.finish(cluster.append(leader, topic, value))

@@ -45,7 +45,7 @@ test('a broker with a full disk can write as long as it reaches one that has roo
   assert.match(blockerAt(cluster, 1)!, /disk is nearly full/)
 })
 
-test('a stalled disk does not count for the majority, and neither do unknown links @long', async (t) => {
+test('a stalled disk does not count for the majority, and neither do unknown links', async (t) => {
   const cluster = await TestCluster.start(t)
   await untilWritable(cluster, [1, 2, 3])
   const { id: self, control, node } = cluster.broker(1)

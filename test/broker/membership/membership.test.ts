@@ -119,7 +119,7 @@ test('a broker is reached where the seeds say, else where it listens', () => {
   assert.deepEqual(addressWith({}), { host: '127.0.0.1', port: 7 })
 })
 
-test('an unknown broker joins an existing cluster and becomes the third metadata voter @long', async (t) => {
+test('an unknown broker joins an existing cluster and becomes the third metadata voter', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 2 })
   const joined = await cluster.open(3)
   await cluster.allReady()
@@ -145,7 +145,7 @@ test('an unknown broker joins an existing cluster and becomes the third metadata
   await cluster.allReady()
 })
 
-test('a fourth broker knows all topics without a vote, and its restart changes nothing @long', async (t) => {
+test('a fourth broker knows all topics without a vote, and its restart changes nothing', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.open(4)
   await cluster.allReady()

@@ -78,7 +78,7 @@ test('three of five are lost: each group continues with its best copy, also afte
     assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'newest', 'after'])
 })
 
-test('a partition takes records again if the recovered metadata has lost the closing of its topic @long', async (t) => {
+test('a partition takes records again if the recovered metadata has lost the closing of its topic', async (t) => {
   const cluster = await TestCluster.start(t, { size: 3 })
   const topic = await topicOn(cluster, 'answer', 2, 3, 1)
   cluster.network.loses = (from, to, group) => group === CONTROLLER_GROUP && [from, to].includes(brokerId(1))
@@ -102,7 +102,7 @@ test('a partition takes records again if the recovered metadata has lost the clo
   assert.equal(cluster.broker(1).node.consistencyChecks.differenceCount, 0, 'The lost logs are not compared.')
 })
 
-test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them @long', async (t) => {
+test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   const refusal = async (at: number, ...lost: number[]) =>
@@ -121,7 +121,7 @@ test('a broker that another survivor still hears is not lost @long', async (t) =
   assert.match(message, /broker 2 still hears it/)
 })
 
-test('brokers that were only cut off stop when they hear of the recovery, and harm nothing @long', async (t) => {
+test('brokers that were only cut off stop when they hear of the recovery, and harm nothing', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await topicOn(cluster, 'orders', 1, 2, 3)
   cluster.isolate(1)

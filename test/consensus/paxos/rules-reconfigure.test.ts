@@ -357,7 +357,7 @@ function returnToTheOld(options: Partial<VirtualClusterOptions> = {}): VirtualCl
   return cluster
 }
 
-test('a deleted and recreated replica votes only above minConfiguration @long', () => {
+test('a deleted and recreated replica votes only above minConfiguration', () => {
   const cluster = returnToTheOld()
   assert.notEqual(cluster.paxos(3).role, 'leader')
   assert.equal(cluster.paxos(2).promised.round, 0, 'it has made no new promise')

@@ -6,7 +6,7 @@ import { test } from '../../support/runner/tiers.ts'
  * hashicorp/raft #503, #612, #666: a leader with a hung disk kept sending heartbeats, so it was never replaced and the
  * cluster stalled. SIGSTOP is a different fault, because it also stops the heartbeats.
  */
-test('bug 5: a leader with a hung disk is replaced within 5 s although it still sends heartbeats @long', async (t) => {
+test('bug 5: a leader with a hung disk is replaced within 5 s although it still sends heartbeats', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   await cluster.finish(cluster.append(leader, topic, 'before'))

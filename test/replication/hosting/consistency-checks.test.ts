@@ -27,7 +27,7 @@ test('matching replicas probe each other once, then stay silent until an entry i
   }
 })
 
-test('a thousand groups are probed in messages of 64, and cost nothing while idle @long', () => {
+test('a thousand groups are probed in messages of 64, and cost nothing while idle', () => {
   const world = new Compared()
   for (let group = 1; group <= 1_000; group++) world.hold(group, at(9), at(9), at(9))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)

@@ -43,7 +43,7 @@ test('a broker that is killed right after a topic was deleted starts again witho
   }
 })
 
-test('a broker catches up with topics that were created and deleted while it was down @long', async (t) => {
+test('a broker catches up with topics that were created and deleted while it was down', async (t) => {
   const cluster = await TestCluster.start(t)
   const before = await cluster.topic('before')
   const away = cluster.others(cluster.leaderOf(before))[0]!
@@ -79,7 +79,7 @@ test('a group that no metadata ever named is reported and kept', async (t) => {
   assert.equal(broker.store.wasDeleted(stranger), false)
 })
 
-test('the remains of a deleted topic are freed at the next start @long', async (t) => {
+test('the remains of a deleted topic are freed at the next start', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const outside = cluster.ids.find((id) => !replicas.map(Number).includes(id))!
@@ -108,7 +108,7 @@ test('a broker whose store lost a partition that was placed here does not start'
   )
 })
 
-test('new topic settings take effect at the leader immediately @long', async (t) => {
+test('new topic settings take effect at the leader immediately', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const { directory } = cluster.services(leader)
   const change = { config: { minInSync: 3 }, partitions: undefined }

@@ -74,7 +74,7 @@ test('an entry that throws stops only its partition, also after a restart, and a
   ])
 })
 
-test('deleting the topic of a stopped partition frees its data and ends the condition @long', async (t) => {
+test('deleting the topic of a stopped partition frees its data and ends the condition', async (t) => {
   const { cluster, topic, group } = await started(t)
   poison(t)
   await cluster.refused(cluster.append(1, topic, 'poison'), 'outcome-unknown')
@@ -86,7 +86,7 @@ test('deleting the topic of a stopped partition frees its data and ends the cond
   await cluster.finish(cluster.append(2, await cluster.topic('orders'), 'again'))
 })
 
-test('if only the leader fails, the others elect a new one, and a restart brings it back @long', async (t) => {
+test('if only the leader fails, the others elect a new one, and a restart brings it back', async (t) => {
   const { cluster, topic, group } = await started(t)
   const leader = cluster.leaderOf(topic)
   poison(t, cluster.broker(leader).partition(group)!.replica.machine)
@@ -105,7 +105,7 @@ test('if only the leader fails, the others elect a new one, and a restart brings
   )
 })
 
-test('rows that cannot be restored stop the partition, not the start of the broker @long', async (t) => {
+test('rows that cannot be restored stop the partition, not the start of the broker', async (t) => {
   const { cluster, topic } = await started(t)
   t.mock.method(RecordMachine.prototype, 'restore', () => assert.fail('A planted bug.'))
   await restartAll(cluster)
@@ -148,7 +148,7 @@ test('replicas that all differ are reported and go on @long', async (t) => {
   await cluster.finish(cluster.append(1, topic, 'works'))
 })
 
-test('an entry that no follower could receive is rejected before it enters the log @long', async (t) => {
+test('an entry that no follower could receive is rejected before it enters the log', async (t) => {
   const { cluster, topic, group } = await started(t)
   const { replica } = cluster.broker(cluster.leaderOf(topic)).partition(group)!
   const body = Buffer.alloc(ENTRY_BYTES_MAX + 1)

@@ -64,7 +64,7 @@ test('unknown and malformed calls are rejected', async (t) => {
   await cluster.refused(broker.node.router.calls.serve(short, 1_000), 'malformed-request')
 })
 
-test('an unreadable reply to an append means that the outcome is unknown @long', async (t) => {
+test('an unreadable reply to an append means that the outcome is unknown', async (t) => {
   const { cluster, topic, follower } = await withTopic(t)
   t.mock.method(cluster.broker(follower).transport, 'request', async () => Buffer.of(1, 2, 3))
   await cluster.refused(cluster.append(follower, topic, 'a'), 'outcome-unknown')
@@ -88,7 +88,7 @@ test('a batch with unreadable records adds none on any replica', async (t) => {
   for (const id of cluster.ids) await cluster.until(() => assert.equal(highWatermark(cluster, id, topic), 1))
 })
 
-test('calls follow a partition that moves away from all of its replicas while they wait @long', async (t) => {
+test('calls follow a partition that moves away from all of its replicas while they wait', async (t) => {
   const cluster = await TestCluster.start(t)
   const spec = { partitions: 1, replicationFactor: 1, config: {} }
   const { topic } = await cluster.finish(cluster.services(1).directory.create('orders', spec))
@@ -106,7 +106,7 @@ test('calls follow a partition that moves away from all of its replicas while th
   assert.equal((await append).baseOffset, 0)
 })
 
-test("a forwarded append does not use the transport's abort signal, which is costly to create @long", async (t) => {
+test("a forwarded append does not use the transport's abort signal, which is costly to create", async (t) => {
   const { cluster, leader, follower, topic } = await withTopic(t)
   const body = Buffer.concat([encodeBody(jsonCodec(), ACKS), batch()])
   const request = { kind: 'append', group: topic.partitions[0]!.group, body }

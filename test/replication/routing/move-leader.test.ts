@@ -47,7 +47,7 @@ test('proposals during an aborted transfer are stored by the old leader', async 
   assert.equal(replica.isLeader, true)
 })
 
-test('a broker that holds no replica, is cut off, or leads already @long', async (t) => {
+test('a broker that holds no replica, is cut off, or leads already', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const [one, other] = cluster.others(leader) as [number, number]
   const move = (to: number) => cluster.services(one).admin.moveLeader(topic, 0, brokerId(to))

@@ -32,7 +32,7 @@ for (const [reason, end] of Object.entries(ENDS))
     assert.ok(!scene.coordinators.all().includes(signal))
   })
 
-test('a coordinator that needs a barrier starts after it, unless it was stopped meanwhile @long', async (t) => {
+test('a coordinator that needs a barrier starts after it, unless it was stopped meanwhile', async (t) => {
   for (const isStopped of [false, true]) {
     const { cluster, node, coordinators, shard } = await open(t, true)
     assert.throws(() => coordinators.of(shard), { code: 'no-leader' })

@@ -25,7 +25,7 @@ test('a ticket works once, and only within its lifetime', () => {
   assert.equal(works(late), false)
 })
 
-test('a user who hoards tickets loses only its own oldest ones @long', () => {
+test('a user who hoards tickets loses only its own oldest ones', () => {
   const { create, works } = setUp()
   const other = create('ada')
   const hoard = upTo(500).map(() => create('mallory', LARGE))
@@ -33,7 +33,7 @@ test('a user who hoards tickets loses only its own oldest ones @long', () => {
   assert.ok(works(other))
 })
 
-test('all tickets together stay within their memory @long', () => {
+test('all tickets together stay within their memory', () => {
   const { create, works } = setUp()
   const kept = upTo(500)
     .map((n) => create(`user-${n}`, LARGE))

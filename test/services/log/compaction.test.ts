@@ -68,7 +68,7 @@ test('a read of several survivors succeeds although the next round ends meanwhil
   assert.deepEqual([batches[0]?.baseOffset, nextOffset], [1, 2])
 })
 
-test('records younger than compactAfterMs stay, and survivors are found by their own times @long', async (t) => {
+test('records younger than compactAfterMs stay, and survivors are found by their own times', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { ...OFTEN, compactAfterMs: 5_000 })
   await write(cluster, topic, 'a=1', 'a=2', 'b=1')
   await cluster.pass(4_000)
@@ -101,7 +101,7 @@ test('a log that has doubled is compacted, and a replica that missed it gets the
   assert.match(await keysAt(cluster, follower, topic), /^0:rare (16:busy )?17:busy$/)
 })
 
-test('an erasure removes only earlier records of its key, and rewrites no partition that lacks it @long', async (t) => {
+test('an erasure removes only earlier records of its key, and rewrites no partition that lacks it', async (t) => {
   const { cluster, topic, follower } = await withTopic(t)
   await write(cluster, topic, 'a=1', 'b=1', 'b=2', 'a=2', 'a=3')
   await erase(cluster, topic, 'stranger', 5)

@@ -43,7 +43,7 @@ test('a retry that comes while the first try is undecided waits for it and is a 
   )
 })
 
-test('a producer gets an error for a sequence gap, and when it is fenced @long', async (t) => {
+test('a producer gets an error for a sequence gap, and when it is fenced', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b'], { idempotency: producer('p', 1, 0) }))
   const gap = cluster.append(follower, topic, 'x', { idempotency: producer('p', 1, 4) })
@@ -61,7 +61,7 @@ test('a wrong expected offset stores nothing, and the error has the next offset'
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['a'])
 })
 
-test('a read at the end waits for the next record, at most as long as it says @long', async (t) => {
+test('a read at the end waits for the next record, at most as long as it says', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   const waiting = cluster.read(follower, topic, { waitMs: 5_000 })
   await cluster.pass(1_000)
@@ -84,7 +84,7 @@ test('a reader that goes away stops waiting at once', async (t) => {
   )
 })
 
-test('a follower that is behind has the leader answer, and only the leader says that an offset is out of range @long', async (t) => {
+test('a follower that is behind has the leader answer, and only the leader says that an offset is out of range', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [behind] = followers as [number, number]
   await cluster.finish(cluster.append(leader, topic, 'a'))
@@ -101,7 +101,7 @@ test('a follower that is behind has the leader answer, and only the leader says 
   assert.deepEqual((await cluster.refused(beyond, 'offset-out-of-range')).facts, { highWatermark: 3 })
 })
 
-test('only a read at a partitioned replica is marked as leaderless @long', async (t) => {
+test('only a read at a partitioned replica is marked as leaderless', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const [cutOff, other] = followers as [number, number]
@@ -128,7 +128,7 @@ test('only a read at a partitioned replica is marked as leaderless @long', async
   assert.equal(await isLeaderless(cutOff), false)
 })
 
-test('a linearizable read of the end includes every acknowledged record, at any broker @long', async (t) => {
+test('a linearizable read of the end includes every acknowledged record, at any broker', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const end = (id: number, linearizable: boolean) =>
@@ -144,7 +144,7 @@ test('a linearizable read of the end includes every acknowledged record, at any 
   assert.deepEqual(await cluster.finish(Promise.all(asked)), [2, 2, 2])
 })
 
-test('start positions are found: ends, the last records, and the first appended at a time @long', async (t) => {
+test('start positions are found: ends, the last records, and the first appended at a time', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b', 'c']))
   await cluster.pass(1_000)
@@ -187,7 +187,7 @@ test('a closed topic takes no records and is still read', async (t) => {
   assert.deepEqual(await cluster.finish(cluster.read(leader, closed)), ['a'])
 })
 
-test('a partition takes no records while the disks of all its replicas are full, and is read all the same @long', async (t) => {
+test('a partition takes no records while the disks of all its replicas are full, and is read all the same', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
   await cluster.until(() => {
@@ -233,7 +233,7 @@ test('acks=all times out with an unknown outcome if a follower does not respond'
   })
 })
 
-test('acks=all fails immediately when the leader steps down @long', async (t) => {
+test('acks=all fails immediately when the leader steps down', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   cluster.disk(follower).journal.pause()
   const all = cluster.append(leader, topic, 'a', { acks: 'all' })

@@ -97,7 +97,7 @@ test('a read that races with the deletion of its topic reports the deletion', as
   await cluster.refused(cluster.read(1, topic), 'topic-deleted')
 })
 
-test('a follower that was cut off catches up with everything it missed @long', async (t) => {
+test('a follower that was cut off catches up with everything it missed', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { maxLagSlots: 20, maxLagMs: 1_000 })
   const behind = cluster.others(leader)[0]!
   cluster.isolate(behind)
@@ -111,7 +111,7 @@ test('a follower that was cut off catches up with everything it missed @long', a
   await cluster.until(() => assert.equal(partitionOn(cluster, leader, topic).replica.paxos.inSyncCount, 3))
 })
 
-test('a topic that demands more replicas in sync than there are refuses records @long', async (t) => {
+test('a topic that demands more replicas in sync than there are refuses records', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { minInSync: 3 })
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.kill(cluster.others(leader)[0]!)

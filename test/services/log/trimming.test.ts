@@ -90,7 +90,7 @@ test('expired records are trimmed under constant writes @long', async (t) => {
   assertSameStart(cluster, topic)
 })
 
-test('an operator trims inside a batch, and no replica shows a record below it @long', async (t) => {
+test('an operator trims inside a batch, and no replica shows a record below it', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const values of [
     ['a', 'b'],
@@ -187,7 +187,7 @@ test('a topic that refuses when it is full takes records again once a part of it
   assert.equal((await cluster.finish(cluster.append(1, topic, 'more'))).baseOffset, 16)
 })
 
-test('one mark is made at a time, however long its checkpoint takes @long', async (t) => {
+test('one mark is made at a time, however long its checkpoint takes', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 6_000 })
   for (let key = 0; key < 40; key++) {
     const idempotency = {
@@ -220,7 +220,7 @@ async function freedUpTo(cluster: TestCluster, topic: Topic, offset: number, byt
   })
 }
 
-test('retentionBytes on an existing topic frees the surplus without further writes, each time it is lowered @long', async (t) => {
+test('retentionBytes on an existing topic frees the surplus without further writes, each time it is lowered', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   await configure(cluster, topic, { retentionBytes: 3.5 * MEBIBYTE })
@@ -229,7 +229,7 @@ test('retentionBytes on an existing topic frees the surplus without further writ
   await freedUpTo(cluster, topic, 48, MEBIBYTE)
 })
 
-test('a log that is too large is cut by a leader that did not see the setting change @long', async (t) => {
+test('a log that is too large is cut by a leader that did not see the setting change', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   for (const { store } of cluster.brokers) t.mock.method(store, 'findBytes', () => new Promise(() => {}))
@@ -248,7 +248,7 @@ test('retentionMs on an existing topic frees the expired records at once, and ke
   await freedUpTo(cluster, topic, 8, 2 * CHUNK.length)
 })
 
-test('a manual trim frees its records, and their producers are still known after a reset to there @long', async (t) => {
+test('a manual trim frees its records, and their producers are still known after a reset to there', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t, { tuning: TUNING })
   await cluster.kill(follower)
   const append = (seq: number) => {

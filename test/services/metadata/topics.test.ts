@@ -30,7 +30,7 @@ test('a topic that is created on one broker is found on every other at once @lon
   }
 })
 
-test('a linearizable lookup does not find a topic that was deleted through another broker @long', async (t) => {
+test('a linearizable lookup does not find a topic that was deleted through another broker', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   const [behind, other] = cluster.others(controller()) as [number, number]
@@ -221,7 +221,7 @@ test('a create whose controller dies on the way is done once', async (t) => {
   assert.deepEqual(directory(asker).list({ prefix: '', after: '', limit: 10 }), [topic])
 })
 
-test('a delete whose controller dies on the way may be done @long', async (t) => {
+test('a delete whose controller dies on the way may be done', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   const first = controller()
@@ -245,7 +245,7 @@ test('a broker that was away knows what the others decided when it is back', asy
   assert.ok(cluster.broker(away).node.registry.replica(CONTROLLER_GROUP) !== undefined)
 })
 
-test('a change that this broker has not learned in time has an unknown outcome @long', async (t) => {
+test('a change that this broker has not learned in time has an unknown outcome', async (t) => {
   const cluster = await TestCluster.start(t)
   const controller = Number(cluster.ports(1).cluster.controller())
   const asker = cluster.others(controller)[0]!
@@ -260,7 +260,7 @@ test('a change that this broker has not learned in time has an unknown outcome @
   assert.equal(found?.name, 'orders')
 })
 
-test('a change for a deleted topic spares a new one with the same name and revision @long', async (t) => {
+test('a change for a deleted topic spares a new one with the same name and revision', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const { directory } = cluster.services(1)
   const condition = { topicId: (await cluster.topic()).id, ifRevision: 1 }
@@ -273,7 +273,7 @@ test('a change for a deleted topic spares a new one with the same name and revis
   await cluster.refused(directory.delete('orders', condition), 'topic-not-found')
 })
 
-test('a forwarded deletion cannot start after its broker has given it up @long', async (t) => {
+test('a forwarded deletion cannot start after its broker has given it up', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   const [follower] = cluster.others(cluster.ports(1).cluster.controller()!)

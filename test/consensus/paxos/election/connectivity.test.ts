@@ -90,7 +90,7 @@ test('every directed graph of three voters with a quorum-connected one gets a st
   checkGraphs(3, { isDirected: true })
 })
 
-test('every directed graph of three voters that start under it gets a stable leader @long', () => {
+test('every directed graph of three voters that start under it gets a stable leader', () => {
   checkGraphs(3, { isDirected: true, isFromStart: true })
 })
 

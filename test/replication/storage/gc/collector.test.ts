@@ -134,7 +134,7 @@ test('frees a deleted group of many small records, though a window takes only so
   assert.equal(await run.recordCount(), 2, 'the first record of the other group, and the deletion')
 })
 
-test('finds garbage that lies close together, though much more lies thinly among live records @long', async () => {
+test('finds garbage that lies close together, though much more lies thinly among live records', async () => {
   const tuning = { sweepCountMin: 1, sweepShareMin: 0.5, sweepWindowBytes: 10_000 }
   const run = await startOn(memoryDisk(), tuning)
   const { other } = await fill(run, 280, 3)

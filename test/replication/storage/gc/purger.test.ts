@@ -64,7 +64,7 @@ async function holds({ journal }: MemoryDisk, text: string): Promise<boolean> {
   )
 }
 
-test('a purge removes a deleted and a retired group from every file, however small they are @long', async (t) => {
+test('a purge removes a deleted and a retired group from every file, however small they are', async (t) => {
   const folder = tempDir(t)
   const { store } = await open(t, folder)
   const [deleted, retired] = [marker(), marker()]
@@ -79,7 +79,7 @@ test('a purge removes a deleted and a retired group from every file, however sma
   assert.equal((await bodiesOf(store, 1, 99, OTHER)).length, 5)
 })
 
-test('a purge blanks the trimmed and replaced entries of a record that stays, and a rebuild finds no damage @long', async (t) => {
+test('a purge blanks the trimmed and replaced entries of a record that stays, and a rebuild finds no damage', async (t) => {
   const folder = tempDir(t)
   const { store } = await open(t, folder)
   const [trimmed, replaced] = [marker(), marker()]
@@ -119,7 +119,7 @@ test('a replay does not take blanked entries for damage when the index knows tha
   assert.deepEqual([position.slot, damaged], [3, []])
 })
 
-test('an idle store purges by itself, also what was deleted just before a restart @long', async (t) => {
+test('an idle store purges by itself, also what was deleted just before a restart', async (t) => {
   const folder = tempDir(t)
   const [before, after] = [marker(), marker()]
   const first = await open(t, folder)

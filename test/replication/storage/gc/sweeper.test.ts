@@ -42,7 +42,7 @@ function startOf(log: SampleLog, keptCount: number): Write {
   return { kind: 'state', state: log.state }
 }
 
-test('frees trimmed rows as fast as new records arrive, at any batch size @long', async () => {
+test('frees trimmed rows as fast as new records arrive, at any batch size', async () => {
   const { store, write, trim, flush } = await start()
   for (let round = 0; round < 20; round++) {
     await write(GROUP, 60)

@@ -53,7 +53,7 @@ test('counts startups until a clean shutdown', async (t) => {
   assert.equal(existsSync(join(folder, 'short-runs.json')), false)
 })
 
-test('scans an intact journal after two early crashes, and then uses it @long', async (t) => {
+test('scans an intact journal after two early crashes, and then uses it', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 7)
   const store = await openLevelStore(folder, new TestHost().options())
@@ -63,7 +63,7 @@ test('scans an intact journal after two early crashes, and then uses it @long', 
   await store.close()
 })
 
-test('reports a damaged store instead of crashing on corrupt journal keys @long', async (t) => {
+test('reports a damaged store instead of crashing on corrupt journal keys', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 2)
   const journal = join(folder, 'journal')
@@ -85,7 +85,7 @@ test('reports a damaged store instead of crashing on corrupt journal keys @long'
   })
 })
 
-test('reports a damaged store at the first startup if a journal table is truncated @long', async (t) => {
+test('reports a damaged store at the first startup if a journal table is truncated', async (t) => {
   const folder = await killedStore(t)
   const journal = join(folder, 'journal')
   const last = (await readdir(journal))

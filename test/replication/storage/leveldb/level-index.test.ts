@@ -85,7 +85,7 @@ async function assertRepaired(
 const filesOf = async (index: string, pattern: RegExp): Promise<string[]> =>
   (await readdir(index)).filter((name) => pattern.test(name)).map((name) => join(index, name))
 
-test('comes up without a warning after a crash that damaged nothing @long', async (t) => {
+test('comes up without a warning after a crash that damaged nothing', async (t) => {
   const crashed = await crashedStore(t)
   assert.deepEqual(await serve(crashed), [])
 })
@@ -98,7 +98,7 @@ test('rebuilds an index whose files are gone @long', async (t) => {
   }
 })
 
-test('keeps an index that was set aside for inspection, and only the newest one @long', async (t) => {
+test('keeps an index that was set aside for inspection, and only the newest one', async (t) => {
   const crashed = await crashedStore(t)
   for (const text of ['first', 'second']) {
     await writeFile(join(crashed, 'index', 'CURRENT'), text)

@@ -89,7 +89,7 @@ async function codeOf(run: () => unknown): Promise<string> {
   }
 }
 
-test('known keys stay valid for a day while the issuer is down, and the broker recovers by itself @long', async (t) => {
+test('known keys stay valid for a day while the issuer is down, and the broker recovers by itself', async (t) => {
   const { issuer, pass, outcome, seen, jwts } = await startBroker(t)
   const cached = issuer.jwt({ exp: START_MS / 1000 + 7 * 86_400 })
   assert.equal(await outcome(cached), 'ok')

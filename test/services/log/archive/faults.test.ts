@@ -248,7 +248,7 @@ test('an erasure waits for a follower that still has the replaced block in its c
   assert.equal(await keysAt(id), '1:b')
 })
 
-test('backups learn that a new block lacks erased records, even if it was read from the disk @long', async (t) => {
+test('backups learn that a new block lacks erased records, even if it was read from the disk', async (t) => {
   const { cluster, bucket, topic, produce, erase, alter, leader, keysAt } = await archiveScene(t, {
     localRetentionMs: null,
   })
@@ -269,7 +269,7 @@ test('backups learn that a new block lacks erased records, even if it was read f
   assert.ok(leader().bounds.rewrite > rewrite)
 })
 
-test('a leader that returns after an erasure cannot store the block that it has read before @long', async (t) => {
+test('a leader that returns after an erasure cannot store the block that it has read before', async (t) => {
   const { cluster, bucket, topic, produce, erase, leader, follower } = await archiveScene(t)
   const [first, second] = [cluster.leaderOf(topic), follower()]
   const handTo = async (id: number) => {

@@ -51,7 +51,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
   return { cluster, ports, groups, from, to, fetch, parked, copy, opened }
 }
 
-test('a restored queue has its running, delayed and parked records, with their attempts @long', async (t) => {
+test('a restored queue has its running, delayed and parked records, with their attempts', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'abcdefg'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: { maxAttempts: 7 }, starts: [] }))
   const failed = [
@@ -87,7 +87,7 @@ test('a restored queue delivers the backlog of a busy key in order @long', async
   assert.deepEqual((await fetch(to, 100)).got, [])
 })
 
-test('an ordered group keeps its position, attempts, parked records, selection and pause @long', async (t) => {
+test('an ordered group keeps its position, attempts, parked records, selection and pause', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'aaaaba'.split(''))
   await cluster.finish(
     groups.create(from, { mode: 'ordered', selection: { keys: ['a'] }, config: {}, starts: [] }),
@@ -114,7 +114,7 @@ test('Kafka’s consumers find their offsets and metadata', async (t) => {
   assert.equal((await cluster.finish(ports.groups.copyOf(to))).createdByKafka, true)
 })
 
-test('workers and dead letters wait until the topic is whole @long', async (t) => {
+test('workers and dead letters wait until the topic is whole', async (t) => {
   const { cluster, ports, groups, from, to, fetch } = await withRecords(t, ['a', 'b'])
   const dead = await cluster.topic('dead')
   const spec = { mode: 'queue', config: {}, starts: [] } as const
@@ -137,7 +137,7 @@ test('workers and dead letters wait until the topic is whole @long', async (t) =
   assert.deepEqual((await cluster.finish(contentOf(ports, dead))).offsets, [0])
 })
 
-test('a group that is ahead of a shorter restore continues at its end @long', async (t) => {
+test('a group that is ahead of a shorter restore continues at its end', async (t) => {
   const { cluster, ports, groups, from, fetch } = await withRecords(t, 'abcdef'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: {}, starts: [] }))
   await (await fetch(from, 6)).settle({ done: [id(0), id(2), id(3)] })

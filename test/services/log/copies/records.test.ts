@@ -114,7 +114,7 @@ test('a copy keeps every field, time and gap, and has no aborted or undecided re
   for (const id of cluster.ids) assert.deepEqual(await content(topic, id), expected)
 })
 
-test('a retry and an overlap store nothing twice, and a lost request leaves no gap @long', async (t) => {
+test('a retry and an overlap store nothing twice, and a lost request leaves no gap', async (t) => {
   const { cluster, send, restore, content } = await withTarget(t)
   const first = segment(0, 5, [0, 3])
   for (let count = 0; count < 2; count++)
@@ -138,7 +138,7 @@ test('`start` trims, also without records, and `beforeMs` ends the copy', async 
   assert.deepEqual([start, offsets], [103, [105, 110]])
 })
 
-test('searches by time find single restored records @long', async (t) => {
+test('searches by time find single restored records', async (t) => {
   const { cluster, topic, follower, restore, resolve } = await withTarget(t)
   await restore([
     segment(0, 30, [5, 10, 20]),
@@ -192,7 +192,7 @@ test('producers and compaction wait until the origin is cleared @long', async (t
   )
 })
 
-test('the log takes no copy behind a new record, even if its leader has not heard that the restore has ended @long', async (t) => {
+test('the log takes no copy behind a new record, even if its leader has not heard that the restore has ended', async (t) => {
   const { cluster, topic, restore, send, content } = await withTarget(t)
   await restore(segment(0, 2, [0, 1]))
   // Only the producer's broker knows that the origin was cleared.
@@ -208,7 +208,7 @@ test('the log takes no copy behind a new record, even if its leader has not hear
   assert.deepEqual((await content()).offsets, [0, 1, 2])
 })
 
-test('retention waits until the origin is cleared, and then goes by the times of the source @long', async (t) => {
+test('retention waits until the origin is cleared, and then goes by the times of the source', async (t) => {
   const { cluster, restore, content, open } = await withTarget(t, { retentionMs: 2_000 })
   await restore(segment(0, 9, [1, 2]))
   await restore(segment(9, 20, [{ offset: 10, appendedAtMs: EARLIER_MS + 3_630_000 }]))
@@ -219,7 +219,7 @@ test('retention waits until the origin is cleared, and then goes by the times of
   assert.deepEqual((await content()).offsets, [10])
 })
 
-test('each erasure raises `rewrite` and keeps its key out of later copies, also if it is restored or trimmed @long', async (t) => {
+test('each erasure raises `rewrite` and keeps its key out of later copies, also if it is restored or trimmed', async (t) => {
   const { cluster, topic, ports, restore } = await withTarget(t)
   const rewrite = async () => (await cluster.finish(ports.copies.bounds({ topic, partition: 0 }))).rewrite
   await restore([
@@ -239,7 +239,7 @@ test('each erasure raises `rewrite` and keeps its key out of later copies, also 
   assert.deepEqual(await copy(), segment(2, 11, [5, 10]))
 })
 
-test('readers pass the largest gap, and a time far ahead does not stay @long', async (t) => {
+test('readers pass the largest gap, and a time far ahead does not stay', async (t) => {
   const { cluster, topic, ports, restore, content, open, resolve } = await withTarget(t, { keyIndex: true })
   const far = COPY_OFFSET_MAX - 2
   await restore([

@@ -81,7 +81,7 @@ test('each output is stored once and in order, wherever successive owners restar
   )
 })
 
-test('an output is not coalesced with plain batches, and the next leader remembers it @long', async (t) => {
+test('an output is not coalesced with plain batches, and the next leader remembers it', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   const output = (epoch: number) =>
     cluster.append(follower, topic, 'output', {

@@ -60,7 +60,7 @@ async function scene(t: TestContext, size = 3) {
   }
 }
 
-test('an erasure spares later records of the key, and the metadata forgets its hash @long', async (t) => {
+test('an erasure spares later records of the key, and the metadata forgets its hash', async (t) => {
   const { cluster, topic, store, erase, done, holding } = await scene(t)
   const { metadata } = cluster.broker(1).control.group
   const hasHash = () =>
@@ -77,7 +77,7 @@ test('an erasure spares later records of the key, and the metadata forgets its h
     assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'last', 'later'])
 })
 
-test('an erasure finds a key that only compressed batches have, and keeps the other records compressed @long', async (t) => {
+test('an erasure finds a key that only compressed batches have, and keeps the other records compressed', async (t) => {
   const { cluster, topic, erase, done, holding } = await scene(t)
   const { log } = cluster.services(cluster.others()[0]!)
   const request = { partition: 0, idempotency: undefined, expectedOffset: undefined, acks: 'all' } as const
@@ -104,7 +104,7 @@ test('an erasure finds a key that only compressed batches have, and keeps the ot
     assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', ADDRESS, 'last', kept, kept])
 })
 
-test('an erasure survives the death of the leader or the controller at any moment @long', async (t) => {
+test('an erasure survives the death of the leader or the controller at any moment', async (t) => {
   for (const afterMs of [0, 1_300, 2_400])
     for (const role of ['leader', 'controller'])
       await t.test(`the ${role} after ${afterMs} ms`, async (t) => {

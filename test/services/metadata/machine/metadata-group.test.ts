@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { TestCluster } from '../../../support/cluster.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
-test('only the leader of the metadata group accepts commands @long', async (t) => {
+test('only the leader of the metadata group accepts commands', async (t) => {
   const cluster = await TestCluster.start(t)
   const groups = cluster.brokers.map((broker) => broker.control.group)
   assert.equal(groups.filter((group) => group.isController).length, 1)
