@@ -24,6 +24,9 @@ export interface ExportOptions extends SelectionOptions {
   readonly retryFor: number
 }
 
+/** A stream does not report the offsets that a selection skips. So that progress is saved, each one covers at most this many. */
+const SELECTED_OFFSETS = 100_000
+
 /** Exports a topic as JSON lines. Exit codes: `usage` if the file exists or options conflict, `refused` if records get trimmed. */
 export async function exportTopic(name: string, options: ExportOptions, output: Output): Promise<void> {
   const { output: path, resume = false } = options
@@ -47,14 +50,13 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   if (path !== undefined)
     file = await (saved === undefined ? ExportFile.create(path, progress) : ExportFile.resume(path, saved))
   try {
-    const recordCount = await copy(progress, file, options, output)
-    await checkSameHistory(
-      cluster,
-      name,
-      history,
-      ends,
-      'The output may mix old and new records. Export again.',
-    )
+    const checkHistory = () =>
+      checkSameHistory(cluster, name, history, ends, 'The output may mix old and new records. Export again.')
+    const recordCount = await copy(progress, file, options, output).catch(async (error: unknown) => {
+      if (error instanceof CommandError && error.exitCode === EXIT.refused) await checkHistory()
+      throw error
+    })
+    await checkHistory()
     if (file === undefined) return
     await file.finish()
     output.line(
@@ -119,12 +121,12 @@ async function copy(
     bar?.update(offsetCount, { recordCount })
   }
   const copyRange = async (range: ExportRange, onProgress: () => void): Promise<void> => {
-    if (range.nextOffset === range.untilOffset) return
-    const read = {
-      partition: range.partition,
-      from: String(range.nextOffset),
-      until: String(range.untilOffset),
-    }
+    const { partition, nextOffset, untilOffset } = range
+    const end = Math.min(untilOffset, selection === undefined ? Infinity : nextOffset + SELECTED_OFFSETS)
+    // A cursor names the topic's history. With a bare offset, the stream would wait for a recreated topic to grow that long.
+    const empty = { from: String(end), until: String(end), limit: 1 }
+    const { cursor } = await fetchPartitionPage(options.cluster, { topic, partition }, empty, undefined)
+    const read = { partition, from: String(nextOffset), until: `cursor:${cursor}` }
     for await (const records of options.cluster.stream(topic, { ...read, ...selection })) {
       const lines = records.map(({ line }) => line)
       if (file === undefined) for (const line of lines) output.line(line)
@@ -134,13 +136,15 @@ async function copy(
       if (file?.isCheckpointDue === true) await file.checkpoint(ranges)
       onProgress()
     }
-    advance(range, range.untilOffset)
+    advance(range, end)
+    if (file?.isCheckpointDue === true) await file.checkpoint(ranges)
   }
   try {
     for (const range of ranges)
-      await withRetries({ forMs: options.retryFor, note: output.note }, (onProgress) =>
-        copyRange(range, onProgress),
-      )
+      while (range.nextOffset < range.untilOffset)
+        await withRetries({ forMs: options.retryFor, note: output.note }, (onProgress) =>
+          copyRange(range, onProgress),
+        )
     return recordCount
   } catch (error) {
     await file?.checkpoint(ranges).catch(() => undefined)

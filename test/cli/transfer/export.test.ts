@@ -44,9 +44,14 @@ test('synod topic export', async (t) => {
   })
 
   await t.test('fails if the topic was created again meanwhile', async (t) => {
-    const { run, proxy, recreate } = await scene(t, [3])
-    proxy.fault = async ({ path }) => void (path.includes('/stream') && (await recreate()))
-    await assert.rejects(run(), /deleted and created again/)
+    for (const request of ['/stream', '/records'])
+      for (const isShorter of [false, true]) {
+        const { name, run, direct, proxy, recreate } = await scene(t, [3])
+        const replace = () => direct(`topic delete ${name} --yes`).then(() => direct(`topic create ${name}`))
+        proxy.fault = async ({ path }) =>
+          void (path.includes(request) && (await (isShorter ? replace : recreate)()))
+        await assert.rejects(run(), /deleted and created again/)
+      }
   })
 
   await t.test('resumes a broken stream', async (t) => {
