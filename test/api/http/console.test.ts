@@ -57,7 +57,9 @@ test('the page’s files are small, immutable, and compressed for clients that a
     // The worker's response has a policy that lists the brokers.
     assert.match(headers.get('cache-control') ?? '', path.includes('/worker-') ? /no-cache/ : /immutable/)
     const plain = await new Promise((resolve) =>
-      get(url + path, (answer) => resolve(answer.resume().headers['content-length'])),
+      get(url + path, { headers: { 'accept-encoding': 'gzip ;q=0 , br' } }, (answer) =>
+        resolve(answer.resume().headers['content-length']),
+      ),
     )
     assert.equal(plain, String(bytes.length))
   }

@@ -7,6 +7,7 @@ import { builtFiles, unzipped } from '../docs/built-files.ts'
 import type { Provider, Served } from '../docs/served.ts'
 import { clusterName, type Exchange, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
+import { sentNotModified } from './record-pages.ts'
 
 export const CONSOLE_PATH = '/console/'
 /** Matches a static file's name, such as `app.js`. A console route with a dotted topic or group name has a slash, so it cannot match. */
@@ -126,7 +127,7 @@ export function sendBuiltFile(context: Exchange, name: string, gzipped: Buffer) 
   const isPage = extension === 'html'
   const isHashed = /-\w{8}\./.test(name)
   const isGzipped =
-    !isPage && /\bgzip\b(?!;\s*q=0(?:\.0*)?(?:,|$))/.test(request.headers['accept-encoding'] ?? '')
+    !isPage && /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/.test(request.headers['accept-encoding'] ?? '')
   const facts = escapeHtml(JSON.stringify(served))
   const etag = `W/"${createHash('sha1')
     .update(isHashed ? name : gzipped)
@@ -141,11 +142,12 @@ export function sendBuiltFile(context: Exchange, name: string, gzipped: Buffer) 
     Vary: 'Origin, Accept-Encoding',
     ...(isGzipped ? { 'Content-Encoding': 'gzip' } : {}),
   }
+  if (sentNotModified(context, request.headers['if-none-match'], headers)) return ALREADY_SENT
   const content = isGzipped ? gzipped : unzipped(gzipped)
   const body = isPage
     ? withRelativeLinks(content.toString(), context.path).replace('{served}', () => facts)
     : content
-  sendResponse(response, { status: request.headers['if-none-match'] === etag ? 304 : 200, headers, body })
+  sendResponse(response, { status: 200, headers, body })
   return ALREADY_SENT
 }
 

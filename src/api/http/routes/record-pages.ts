@@ -312,7 +312,7 @@ export function sentNotModified(
   const { ETag: own } = headers
   if (requested === undefined || own === undefined) return false
   const tags = requested.split(',').map((tag) => tag.trim().replace(/^W\//, ''))
-  if (!tags.some((tag) => tag === '*' || tag === own)) return false
+  if (!tags.some((tag) => tag === '*' || tag === own || `W/${tag}` === own)) return false
   sendResponse(outgoing, { status: 304, headers, body: '' })
   return true
 }
