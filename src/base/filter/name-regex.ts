@@ -23,9 +23,10 @@ export function compileNameRegex(text: string): (name: string, steps: FilterStep
     throw new RegexSyntaxError(`it has more than ${NAME_REGEX_CHARS_MAX} characters`)
   const parts: Regex[] = [{ kind: 'start' }, new RegexParser(text).parse(), { kind: 'end' }]
   let pieceCount = 0
-  return compileRegex({ kind: 'sequence', parts }, () => {
+  const grow = () => {
     if (++pieceCount > PIECES_MAX) throw new RegexSyntaxError('it has too many repetitions')
-  })
+  }
+  return compileRegex({ kind: 'sequence', parts }, grow, true)
 }
 
 class RegexParser {
@@ -61,8 +62,7 @@ class RegexParser {
     const min = Number(from ?? sign === '+')
     const max = sign === '?' ? 1 : from !== undefined && comma === undefined ? min : Number(to || Infinity)
     if (min > Math.min(max, REPEAT_MAX)) throw new RegexSyntaxError(`'${sign}' is not a valid repetition`)
-    // The matcher tries a loop over a sequence only once at each position, so `.*a.*b.*c` takes linear time, as it does in RE2.
-    return { kind: 'repeat', part: max === Infinity ? { kind: 'sequence', parts: [part] } : part, min, max }
+    return { kind: 'repeat', part, min, max }
   }
 
   #atom(depth: number): Regex {

@@ -35,9 +35,11 @@ const MATCH: State = { kind: 'match' }
 
 /**
  * Returns the test whether the expression matches anywhere in a text. That test throws `TooManySteps`. This function calls `grow` for each
- * piece that it builds, so that the caller can stop it by throwing.
+ * piece that it builds, so that the caller can stop it by throwing. `isLinear` tries each fork only once at each position, as loops always
+ * are. That takes a byte for each fork and position, so it suits short texts.
  */
-export function compileRegex(regex: Regex, grow: () => void) {
+export function compileRegex(regex: Regex, grow: () => void, isLinear = false) {
+  const fork = (first: State, next: State): State => ({ kind: isLinear ? 'loop' : 'fork', first, next })
   /** The state that matches the node, and then continues with `next`. */
   const stateOf = (next: State, node: Regex): State => {
     grow()
@@ -48,16 +50,15 @@ export function compileRegex(regex: Regex, grow: () => void) {
     if (kind === 'sequence') return parts.reduceRight(stateOf, next)
     if (kind !== 'choice') return { kind, first: parts.reduceRight(stateOf, MATCH), next }
     const branches = parts.map((part) => stateOf(next, part))
-    return branches.reduceRight((others, first) => ({ kind: 'fork', first, next: others }))
+    return branches.reduceRight((others, first) => fork(first, others))
   }
   const repeated = (next: State, part: Regex, min: number, max: number): State => {
-    if (part.kind === 'set') return { kind: 'run', set: part, min, max, next }
+    if (part.kind === 'set' && !isLinear) return { kind: 'run', set: part, min, max, next }
     let state = next
     if (max === Infinity) {
       state = { kind: 'loop', first: next, next }
       state.first = stateOf(state, part)
-    } else
-      for (let count = min; count < max; count++) state = { kind: 'fork', first: stateOf(state, part), next }
+    } else for (let count = min; count < max; count++) state = fork(stateOf(state, part), next)
     for (let count = 0; count < min; count++) state = stateOf(state, part)
     return state
   }

@@ -4,7 +4,7 @@ import { compileNameRegex, RegexSyntaxError } from '../../../src/base/filter/nam
 import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
 import { scaled, test } from '../../support/runner/tiers.ts'
 
-const covers = (regex: string, name: string) => compileNameRegex(regex)(name, new FilterSteps(50_000))
+const covers = (regex: string, name: string) => compileNameRegex(regex)(name, new FilterSteps(250_000))
 
 test("a regular expression covers the same names as the runtime's @scaled", () => {
   const atoms = String.raw`a b - . \. \d \D \w \W [a-b] [^a] [\d_-] [^\W] (^) ($)`.split(' ')
@@ -53,7 +53,15 @@ test('mistakes are reported, and no expression can take long', () => {
     `(${'(?i)'.repeat(900)}){1000}`,
   ])
     assert.throws(() => compileNameRegex(regex), RegexSyntaxError, regex)
-  for (const regex of ['(a|aa)+$', '.*a.*a.*a.*a']) assert.ok(!covers(regex, `${'a'.repeat(248)}b`))
-  for (const regex of ['(.*a){200}b', '(a?){100}b'])
-    assert.throws(() => covers(regex, 'a'.repeat(249)), TooManySteps, regex)
+  const many = Array.from({ length: 40 }, (_, at) => `(.*t${at}.*)`).join('|')
+  for (const regex of [
+    '(a|aa)+$',
+    '.*a.*a.*a.*a',
+    '(a?){100}c',
+    '([a-z]{1,20}-?){1,8}',
+    '(.{0,100}a){2}c',
+    many,
+  ])
+    assert.ok(!covers(regex, `${'a'.repeat(248)}b`), regex)
+  assert.throws(() => covers('(.*a?){900}b', 'a'.repeat(249)), TooManySteps)
 })

@@ -6,7 +6,7 @@ import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { visibleTopics } from '../topics.ts'
 
 /** The work limit for matching one topic name: a few milliseconds. Ordinary expressions take up to ten steps per character. */
-const NAME_STEPS_MAX = 50_000
+const NAME_STEPS_MAX = 250_000
 /** The cost of checking the caller's grants for one topic, in regex matching steps. */
 const TOPIC_STEPS = 20
 /** Converts regex matching steps to the read scheduler's unit: one step takes about as long as sending this many bytes. */
