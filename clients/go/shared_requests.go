@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 	"runtime"
@@ -18,12 +19,12 @@ const (
 	sharedRecordsMax = 1_000
 	// sharedBytesMax keeps a request within the 256 KiB of a broker's fast path.
 	sharedBytesMax = 200_000
+	// partsAtOnce bounds the parts of one split request that are in flight. Each needs a connection.
+	partsAtOnce = 16
 )
 
-// sendAlone tells a call that no shared request stores its records. It never reaches the program.
-type sendAlone struct{ triesUsed int }
-
-func (sendAlone) Error() string { return "the call needs a request of its own" }
+// errSendAlone tells a call that no other has joined its request. It never reaches the program.
+var errSendAlone = errors.New("the call needs a request of its own")
 
 // sharedRequests lets concurrent Produce calls share a request. See "Shared requests" in clients/DESIGN.md.
 type sharedRequests struct {
@@ -109,8 +110,7 @@ func (s *sharedRequests) produce(ctx context.Context, topic string, records []Ne
 	}
 	ctx = context.WithValue(ctx, startKey{}, time.Now())
 	outcome := s.share(kind, &sharedCall{ctx, body, len(records), make(chan callOutcome, 1)})
-	if alone, is := outcome.err.(sendAlone); is {
-		ctx = WithMaxTries(ctx, max(0, kind.maxTries-alone.triesUsed))
+	if outcome.err == errSendAlone {
 		return s.send(ctx, kind, body, len(records))
 	}
 	return outcome.receipts, outcome.err
@@ -172,11 +172,11 @@ func (s *sharedRequests) close(kind requestKind, request *sharedRequest) {
 		}
 	}
 	if len(calls) == 1 {
-		calls[0].settle(nil, sendAlone{})
+		calls[0].settle(nil, errSendAlone)
 	} else if len(calls) > 1 {
 		var ctx context.Context
 		ctx, request.stop = contextFor(calls)
-		go s.store(ctx, kind, calls)
+		go s.store(ctx, kind, calls, make(chan struct{}, partsAtOnce))
 	}
 }
 
@@ -194,8 +194,10 @@ func contextFor(calls []*sharedCall) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(calls[0].ctx), latest)
 }
 
-// store settles all calls.
-func (s *sharedRequests) store(ctx context.Context, kind requestKind, calls []*sharedCall) {
+// store settles all calls, or passes them on to further requests.
+func (s *sharedRequests) store(ctx context.Context, kind requestKind, calls []*sharedCall, inFlight chan struct{}) {
+	inFlight <- struct{}{}
+	defer func() { <-inFlight }()
 	parts, recordCount := make([][]byte, len(calls)), 0
 	for index, call := range calls {
 		parts[index] = call.body[len(batchStart) : len(call.body)-len(batchEnd)]
@@ -210,19 +212,36 @@ func (s *sharedRequests) store(ctx context.Context, kind requestKind, calls []*s
 		return !isSplit
 	})
 	receipts, err := s.send(ctx, kind, body, recordCount)
+	if len(calls) == 1 {
+		calls[0].settle(receipts, err)
+		return
+	}
 	if err != nil {
+		var unstored []*sharedCall
 		problem, _ := err.(*Problem)
 		isPermanent := problem != nil && !problem.Retryable
 		for index, outcome := range splitFailure(err, calls, recordCount) {
 			if outcome.err != nil && (isSplit || isPermanent && !problem.SideEffectsPossible()) {
-				// This call has stored nothing, so it can go on with a key of its own.
-				outcome.err = sendAlone{retryCount}
-			} else if isPermanent && wasUnclear && problem.AdditionalProperties["results"] == nil {
+				if calls[index].ctx.Err() == nil {
+					unstored = append(unstored, calls[index])
+				}
+				continue
+			}
+			if isPermanent && wasUnclear && problem.AdditionalProperties["results"] == nil {
 				const detail = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call:"
 				// Not as the Cause, in which errors.As would find a problem that may not be this call's.
 				outcome.err = &NoResponse{Detail: detail + " " + err.Error(), WasSent: true}
 			}
 			calls[index].settle(outcome.receipts, outcome.err)
+		}
+		// These calls have stored nothing, so they can go on with new keys. Halving finds the ones that are refused.
+		size := len(unstored)
+		if !isSplit {
+			size = (size + 1) / 2
+		}
+		kind.maxTries = max(0, kind.maxTries-retryCount)
+		for part := range slices.Chunk(unstored, max(1, size)) {
+			go s.store(WithMaxTries(ctx, kind.maxTries), kind, part, inFlight)
 		}
 		return
 	}
@@ -237,7 +256,7 @@ func (s *sharedRequests) send(ctx context.Context, kind requestKind, body []byte
 }
 
 // isSeparable reports whether some calls are stored, and the others have certainly stored nothing. Only then does the request end
-// early, because each unstored call can safely go on with a key of its own.
+// early, because the unstored calls can safely go on with a new key.
 func isSeparable(outcomes []callOutcome) bool {
 	isStored := func(outcome callOutcome) bool { return outcome.err == nil }
 	isUndecided := func(outcome callOutcome) bool { return outcome.err != nil && !outcome.isUnstored }

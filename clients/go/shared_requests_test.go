@@ -285,6 +285,22 @@ func TestAfterARefusalEachCallIsSentAlone(t *testing.T) {
 	})
 }
 
+func TestARefusedRequestIsSentAgainInHalves(t *testing.T) {
+	testSharing(t, func(s *sharingTest) {
+		a, b := s.produce(s.Context(), "a"), s.produce(s.Context(), "b")
+		c, d := s.produce(s.Context(), "c"), s.produce(s.Context(), "d")
+		s.expect("abcd").respond <- refusal
+		for range 4 {
+			request := <-s.requests
+			request.respond <- map[string]string{"ab": receiptsUpTo(2), "cd": refusal, "c": receiptsUpTo(1), "d": refusal}[request.letters()]
+		}
+		s.stored(a, 0)
+		s.stored(b, 1)
+		s.stored(c, 0)
+		s.same((<-d).err.(*Problem).Status, 400)
+	})
+}
+
 func TestARefusalDoesNotExtendTheTimeOfACall(t *testing.T) {
 	testSharing(t, func(s *sharingTest) {
 		start := time.Now()

@@ -18,13 +18,14 @@ import { upTo } from '../support/lists.ts'
 async function openClient(t: TestContext) {
   const { url, ports } = await openGateway(t)
   await createSynodClient(url).createTopic('t', { partitions: 2 })
-  const network = { requestCount: 0, lostCount: 0 }
+  const network = { requestCount: 0, lostCount: 0, openCount: 0, peakCount: 0 }
   const client = createSynodClient(url, {
     onWarning: () => undefined,
     shareRequests: true,
     async fetch(input, init) {
       network.requestCount++
-      const response = await fetch(input, init)
+      network.peakCount = Math.max(network.peakCount, ++network.openCount)
+      const response = await fetch(input, init).finally(() => network.openCount--)
       if (network.lostCount-- > 0) throw new TypeError('The connection broke.')
       return response
     },
@@ -61,6 +62,18 @@ test('an invalid record fails only its own call, with its own position', async (
   const outcomes = await Promise.allSettled(calls.map((records) => client.produce('t', records)))
   assert.match(JSON.stringify(problemOf(outcomes[1])['errors']), /"\/records\/1\/timestamp"/)
   assert.deepEqual((await stored()).map(({ text }) => text).sort(), ['a', 'c'])
+})
+
+test('one invalid call among many costs few requests, and any number of them few connections', async (t) => {
+  const { client, network } = await openClient(t)
+  const refusedAmong = async (invalid: readonly number[]) => {
+    const calls = upTo(64).map((at) =>
+      client.produce('t', [{ text: '', partition: invalid.includes(at) ? 9 : 0 }]),
+    )
+    return (await Promise.allSettled(calls)).flatMap(({ status }, at) => (status === 'rejected' ? at : []))
+  }
+  assert.deepEqual([await refusedAmong([40]), network.requestCount], [[40], 13])
+  assert.deepEqual([await refusedAmong(upTo(63)), network.peakCount], [upTo(63), 16])
 })
 
 /** Partition 1 stores nothing. `appended` lists the partition of each append. */

@@ -148,6 +148,15 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
         self.assertEqual((await errors(bad))[0].detail, "own")
         self.assertTrue(self.attempts.empty())
 
+    async def test_a_refused_request_is_sent_again_in_halves(self) -> None:
+        *good, bad = (self.start(text) for text in "abcd")
+        for texts in ("abcd", "ab", "cd", "c", "d"):
+            attempt = await self.attempt()
+            self.assertEqual(attempt.texts, texts)
+            attempt.fail(INVALID) if "d" in texts else attempt.store()
+        self.assertEqual(await offsets(*good), [[0], [1], [0]])
+        self.assertEqual((await errors(bad))[0].code, "invalid-request")
+
     async def test_after_an_unknown_outcome_no_call_gets_the_refusal(self) -> None:
         calls = self.start("a"), self.start("b")
         (await self.attempt()).lose()

@@ -10,6 +10,8 @@ import { withActiveTrace, withTrace } from './trace.ts'
 const RECORDS_MAX = 1_000
 /** In characters. With mostly ASCII, such a request fits the 256 KiB of a broker's fast path. */
 const LENGTH_MAX = 200_000
+/** How many parts of one split request are in flight at once. Each needs a connection. */
+const PARTS_AT_ONCE = 16
 
 /**
  * Node runs microtasks after each callback, so only `setImmediate` combines the calls of different sockets' handlers. It is looked up when
@@ -30,6 +32,12 @@ interface Call {
 }
 
 type CallResults = readonly [call: Call, own: readonly Result[]]
+
+/** Calls that go into one request, with the attempts that they have left. */
+interface Part {
+  readonly calls: readonly Call[]
+  readonly maxTries: number | undefined
+}
 
 interface OpenRequest {
   readonly calls: Call[]
@@ -104,14 +112,27 @@ export class SharedRequests {
     this.#open.set(kind, request)
     soon(() => {
       if (this.#open.get(kind) === request) this.#open.delete(kind)
-      void this.#store(path, request.calls, options)
+      this.#storeInParts(path, request.calls, options)
     })
     return request
   }
 
-  /** Settles all calls, and never rejects. */
-  async #store(path: string, calls: readonly Call[], options: CallOptions): Promise<void> {
+  #storeInParts(path: string, calls: readonly Call[], options: CallOptions): void {
     const giveUpAtMs = Date.now() + (options.timeoutMs ?? CALL_MS)
+    const waiting: Part[] = []
+    let runningCount = 1
+    const onEnded = (parts: readonly Part[]): void => {
+      waiting.push(...parts)
+      for (runningCount--; runningCount < PARTS_AT_ONCE && waiting.length > 0; runningCount++) {
+        const [part, timeoutMs] = [waiting.shift()!, Math.max(1, giveUpAtMs - Date.now())]
+        void this.#store(path, part.calls, { ...options, timeoutMs, maxTries: part.maxTries }).then(onEnded)
+      }
+    }
+    void this.#store(path, calls, options).then(onEnded)
+  }
+
+  /** Sends one request. It resolves with the calls that must go on in others, settles the rest, and never rejects. */
+  async #store(path: string, calls: readonly Call[], options: CallOptions): Promise<Part[]> {
     const body = `{"records":[${calls.map(({ json }) => json).join(',')}]}`
     let [retryCount, wasUnclear, isSplit] = [0, false, false]
     const shouldRetry = (error: unknown): boolean => {
@@ -124,15 +145,17 @@ export class SharedRequests {
       const recordCount = calls.reduce((sum, call) => sum + call.recordCount, 0)
       resolveStored(calls, await this.#send({ path, body, recordCount }, { ...options, shouldRetry }))
     } catch (error) {
-      if (calls.length === 1) return calls[0]!.reject(error)
       const rest = resolveStored(calls, resultsOf(error))
-      if (isSplit || isRefusal(error)) {
-        // None of these calls has stored anything, so each can go on with a key of its own.
-        const timeoutMs = Math.max(1, giveUpAtMs - Date.now())
+      if (calls.length === 1) calls[0]!.reject(error)
+      else if (isSplit || isRefusal(error)) {
+        // None of these calls has stored anything, so they can go on with new keys. Halving finds the ones that are refused.
         const maxTries = options.maxTries && options.maxTries - retryCount
-        for (const [call] of rest) void this.#store(path, [call], { ...options, timeoutMs, maxTries })
+        const [unstored, middle] = [rest.map(([call]) => call), isSplit ? 0 : rest.length >> 1]
+        const halves = [unstored.slice(0, middle), unstored.slice(middle)]
+        return halves.filter((half) => half.length > 0).map((half) => ({ calls: half, maxTries }))
       } else for (const [call, own] of rest) call.reject(errorOfCall(error, own, wasUnclear))
     }
+    return []
   }
 }
 
@@ -155,8 +178,8 @@ function isReceipt(result: Result): result is Receipt {
 }
 
 /**
- * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
- * unstored call can safely go on with a key of its own.
+ * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because the
+ * unstored calls can safely go on with a new key.
  */
 function isSeparable(calls: readonly Call[], results: readonly Result[]): boolean {
   const isUnstored = (result: Result) => !isReceipt(result) && result.problem.sideEffects === 'none'

@@ -4,7 +4,7 @@ import asyncio
 import copy
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from .brokers import Brokers, is_unclear
@@ -19,6 +19,8 @@ _VALUES = frozenset(("value", "text", "base64"))
 _RECORDS_MAX = 1_000
 _BYTES_MAX = 200_000
 """Such a request fits the 256 KiB of a broker's fast path."""
+_PARTS_AT_ONCE = 16
+"""How many parts of one split request are in flight at once. Each needs a connection."""
 
 Result = TypeVar("Result")
 
@@ -42,8 +44,7 @@ class _Call:
     encoded: bytes
     """The JSON of its records, without the brackets of their array."""
     record_count: int
-    outcome: asyncio.Future[Sequence[Receipt] | None] = field(default_factory=asyncio.Future)
-    """None: the shared request has stored nothing of this call, which must go on alone."""
+    outcome: asyncio.Future[Sequence[Receipt]] = field(default_factory=asyncio.Future)
 
 
 @dataclass(eq=False, slots=True)
@@ -56,6 +57,20 @@ class _Request:
     waiting_count: int = 0
     sent_to: str | None = None
     """The broker of the first attempt. None until the request is closed."""
+
+    def fits(self, call: _Call) -> bool:
+        return (
+            self.record_count + call.record_count <= _RECORDS_MAX
+            and self.byte_count + len(call.encoded) <= _BYTES_MAX
+        )
+
+
+@dataclass(eq=False, slots=True)
+class _Part:
+    """The calls that are sent with one idempotency key: at first all calls of a request."""
+
+    calls: list[_Call]
+    max_tries: int | None
     retry_count: int = 0
     was_unclear: bool = False
     """An attempt before the last one may have stored records."""
@@ -66,12 +81,6 @@ class _Request:
         self.is_split = not self.was_unclear and _is_separable(self.calls, error)
         self.was_unclear = self.was_unclear or is_unclear(error)
         return not self.is_split
-
-    def fits(self, call: _Call) -> bool:
-        return (
-            self.record_count + call.record_count <= _RECORDS_MAX
-            and self.byte_count + len(call.encoded) <= _BYTES_MAX
-        )
 
 
 def may_share(records: Sequence[NewRecord]) -> bool:
@@ -95,7 +104,6 @@ class SharedRequests:
         timeout: float,
         max_tries: int | None,
     ) -> Sequence[Receipt]:
-        give_up_at = time.monotonic() + timeout
         trace = active_trace()
         members = [with_trace(record, trace) if trace else record.members for record in records]
         call = _Call(dumps(members)[1:-1].encode(), len(records))
@@ -104,11 +112,7 @@ class SharedRequests:
         request = self._open.get(kind)
         if request is None or not request.fits(call):
             request = self._open[kind] = self._begin(kind)
-        while (receipts := await self._join(request, call)) is None:
-            tries_left = max_tries and max_tries - request.retry_count
-            request = self._begin(replace(kind, timeout=give_up_at - time.monotonic(), max_tries=tries_left))
-            call = _Call(call.encoded, call.record_count)
-        return receipts
+        return await self._join(request, call)
 
     async def close(self) -> None:
         """Stops all requests. Their calls raise NoResponse."""
@@ -125,7 +129,7 @@ class SharedRequests:
         request.task.add_done_callback(lambda _: self._end(request))
         return request
 
-    async def _join(self, request: _Request, call: _Call) -> Sequence[Receipt] | None:
+    async def _join(self, request: _Request, call: _Call) -> Sequence[Receipt]:
         request.calls.append(call)
         request.record_count += call.record_count
         request.byte_count += len(call.encoded) + len(b",")
@@ -149,25 +153,31 @@ class SharedRequests:
         if not calls:
             return
         request.sent_to = self._brokers.current
-        kind, count = request.kind, sum(call.record_count for call in calls)
+        kind, in_flight = request.kind, asyncio.Semaphore(_PARTS_AT_ONCE)
+        give_up_at = time.monotonic() + kind.timeout
+
+        async def store(part: _Part) -> None:
+            async with in_flight:
+                rest = await self._send(kind, part, give_up_at - time.monotonic())
+            await asyncio.gather(*map(store, rest))
+
+        await asyncio.gather(*map(store, await self._send(kind, _Part(calls, kind.max_tries), kind.timeout)))
+
+    async def _send(self, kind: _Kind, part: _Part, timeout: float) -> list[_Part]:
+        """Returns the calls that must go on in other parts, and settles the rest."""
+        calls = part.calls
+        count = sum(call.record_count for call in calls)
         payload = Payload.encoded(b'{"records":[%b]}' % b",".join(call.encoded for call in calls), count)
         send = Produce(
-            self._brokers,
-            kind.topic,
-            payload,
-            kind.acks,
-            None,
-            kind.timeout,
-            kind.max_tries,
-            request.should_retry,
+            self._brokers, kind.topic, payload, kind.acks, None, timeout, part.max_tries, part.should_retry
         )
         try:
             receipts = await send.run(None, None)
         except Exception as error:
-            _settle_failed(request, error)
-        else:
-            for call, own in _waiting(calls, receipts):
-                call.outcome.set_result(own)
+            return _settle_failed(part, error)
+        for call, own in _waiting(calls, receipts):
+            call.outcome.set_result(own)
+        return []
 
     def _admit_no_more(self, request: _Request) -> None:
         if self._open.get(request.kind) is request:
@@ -198,8 +208,8 @@ def _results_of(calls: Sequence[_Call], error: Exception) -> Sequence[Any]:
 
 def _is_separable(calls: Sequence[_Call], error: Exception) -> bool:
     """
-    Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
-    unstored call can safely go on with a key of its own.
+    Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because the
+    unstored calls can safely go on with a new key.
     """
     results = _results_of(calls, error)
     return any("problem" not in result for result in results) and all(
@@ -212,20 +222,24 @@ def _is_stored(own: Sequence[Any]) -> bool:
     return len(own) > 0 and not any("problem" in result for result in own)
 
 
-def _settle_failed(request: _Request, error: Exception) -> None:
-    calls = request.calls
+def _settle_failed(part: _Part, error: Exception) -> list[_Part]:
+    calls, unstored = part.calls, []
     is_refusal = isinstance(error, SynodProblem) and not (error.side_effects_possible or error.retryable)
     for call, own in _waiting(calls, _results_of(calls, error)):
         if len(calls) == 1:
             call.outcome.set_exception(error)
         elif _is_stored(own):
             call.outcome.set_result([Receipt.of_json(result) for result in own])
-        elif is_refusal or request.is_split:
-            call.outcome.set_result(None)
+        elif is_refusal or part.is_split:
+            unstored.append(call)
         else:
-            own_error = _own_error(error, own, request.was_unclear)
+            own_error = _own_error(error, own, part.was_unclear)
             own_error.__cause__ = error
             call.outcome.set_exception(own_error)
+    # These calls have stored nothing, so they can go on with new keys. Halving finds the ones that are refused.
+    middle = 0 if part.is_split else len(unstored) // 2
+    tries_left = part.max_tries and part.max_tries - part.retry_count
+    return [_Part(half, tries_left) for half in (unstored[:middle], unstored[middle:]) if half]
 
 
 def _own_error(error: Exception, own: Sequence[Any], was_unclear: bool) -> Exception:

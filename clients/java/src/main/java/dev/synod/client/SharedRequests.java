@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import okhttp3.Authenticator;
 import okhttp3.Call;
@@ -30,6 +32,9 @@ final class SharedRequests {
   /** Such a request fits the 256 KiB of a broker's fast path. */
   private static final int BYTES_MAX = 200_000;
 
+  /** How many of the requests that replace a split one are in flight at once. Each needs a connection. */
+  private static final int REQUESTS_AT_ONCE = 16;
+
   private final Executor senders;
   private final boolean isEnabled;
 
@@ -46,6 +51,9 @@ final class SharedRequests {
     final int recordCount;
     final CompletableFuture<List<Receipt>> results = new CompletableFuture<>();
 
+    /** The request that carries it. That changes when a request is split. */
+    SharedRequest request;
+
     /** The index of its first record in the closed request. */
     int start;
 
@@ -59,6 +67,10 @@ final class SharedRequests {
   private static final class SharedRequest {
     /** The calls that still wait. */
     final List<Part> parts = new ArrayList<>();
+
+    // A request shares these two with those that replace it.
+    Semaphore inFlight = new Semaphore(REQUESTS_AT_ONCE);
+    long startNs = System.nanoTime();
 
     int recordCount;
     int byteCount;
@@ -101,7 +113,7 @@ final class SharedRequests {
     try {
       // A lone call saves the switch to a sender thread. The records of an interrupted call must not get into a shared request.
       boolean goesAlone = isLone || Thread.currentThread().isInterrupted();
-      return goesAlone ? alone.apply(calls) : share(calls, kind, records, alone);
+      return goesAlone ? alone.apply(calls) : share(calls, kind, records);
     } finally {
       count(kind, -1);
     }
@@ -112,10 +124,9 @@ final class SharedRequests {
     return count == null ? 0 : count;
   }
 
-  private List<Receipt> share(Calls calls, Kind kind, List<NewRecord> records, Function<Calls, List<Receipt>> alone) {
-    long startNs = System.nanoTime();
+  private List<Receipt> share(Calls calls, Kind kind, List<NewRecord> records) {
     Part part = new Part(records);
-    SharedRequest request = join(calls, kind, part);
+    join(calls, kind, part);
     Throwable failure;
     try {
       return part.results.get();
@@ -124,8 +135,9 @@ final class SharedRequests {
     } catch (ExecutionException failed) {
       failure = failed.getCause();
     } finally {
-      leave(request, part);
+      leave(part);
     }
+    SharedRequest request = part.request;
     // Each caller gets an exception of its own, because try-with-resources adds suppressed exceptions to it.
     if (!(failure instanceof SynodProblem problem)) {
       throw failure instanceof NoResponse none ? new NoResponse(none) : new NoResponse("The request failed.", true, failure);
@@ -137,16 +149,10 @@ final class SharedRequests {
       String detail = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call: ";
       throw new NoResponse(detail + problem.getMessage(), true, problem);
     }
-    if (!request.isSplit && (problem.isRetryable() || problem.sideEffectsPossible())) {
-      throw problem.forRecords(part.start, part.recordCount);
-    }
-    // This call has stored nothing, so it can go on with a key of its own.
-    Duration left = kind.options.timeout().minusNanos(System.nanoTime() - startNs);
-    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.maxTries() - request.retryCount);
-    return alone.apply(new Calls(calls.http(), options));
+    throw problem.forRecords(part.start, part.recordCount);
   }
 
-  private synchronized SharedRequest join(Calls calls, Kind kind, Part part) {
+  private synchronized void join(Calls calls, Kind kind, Part part) {
     SharedRequest request = open.get(kind);
     if (request == null || request.recordCount + part.recordCount > RECORDS_MAX || request.byteCount + part.json.size() > BYTES_MAX) {
       SharedRequest begun = new SharedRequest();
@@ -158,10 +164,11 @@ final class SharedRequests {
     request.parts.add(part);
     request.recordCount += part.recordCount;
     request.byteCount += part.json.size();
-    return request;
+    part.request = request;
   }
 
-  private synchronized void leave(SharedRequest request, Part part) {
+  private synchronized void leave(Part part) {
+    SharedRequest request = part.request;
     request.parts.remove(part);
     if (request.parts.isEmpty() && request.http != null) {
       // Only OkHttp's cancel ends a read from a socket, and only an interrupt ends the pause before a retry.
@@ -170,7 +177,7 @@ final class SharedRequests {
     }
   }
 
-  /** Closes the request, sends it with retries, and settles all its calls. */
+  /** Closes the request, sends it with retries, and settles its calls or passes them on. */
   private void send(Calls calls, Kind kind, SharedRequest request) {
     List<Part> parts = close(kind, request);
     try {
@@ -191,8 +198,46 @@ final class SharedRequests {
     } catch (RuntimeException | Error failure) {
       if (failure instanceof SynodProblem problem) {
         completeStored(parts, problem.results());
+        boolean isRefusal = !request.wasUnclear && !problem.isRetryable() && !problem.sideEffectsPossible();
+        if (parts.size() > 1 && (request.isSplit || isRefusal)) {
+          passOn(calls, kind, request);
+          return;
+        }
       }
       parts.forEach(part -> part.results.completeExceptionally(failure));
+    }
+  }
+
+  /** Sends the calls that have stored nothing with new keys. Halving finds the ones that are refused. */
+  private synchronized void passOn(Calls calls, Kind kind, SharedRequest request) {
+    List<Part> unstored = request.parts.stream().filter(part -> !part.results.isDone()).toList();
+    int middle = request.isSplit ? 0 : unstored.size() / 2;
+    int triesLeft = calls.options().maxTries() - request.retryCount;
+    for (List<Part> half : List.of(unstored.subList(0, middle), unstored.subList(middle, unstored.size()))) {
+      if (half.isEmpty()) {
+        continue;
+      }
+      SharedRequest next = new SharedRequest();
+      next.inFlight = request.inFlight;
+      next.startNs = request.startNs;
+      next.sender = new FutureTask<>(() -> sendInTurn(calls, kind, next, triesLeft), null);
+      try {
+        senders.execute(next.sender);
+      } catch (RejectedExecutionException closed) {
+        half.forEach(part -> part.results.completeExceptionally(new NoResponse("The client is closed.", false, closed)));
+      }
+      next.parts.addAll(half);
+      half.forEach(part -> part.request = next);
+    }
+  }
+
+  private void sendInTurn(Calls calls, Kind kind, SharedRequest request, int triesLeft) {
+    request.inFlight.acquireUninterruptibly();
+    try {
+      Duration left = kind.options.timeout().minusNanos(System.nanoTime() - request.startNs);
+      send(new Calls(calls.http(), new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), triesLeft)), kind, request);
+    } finally {
+      request.inFlight.release();
     }
   }
 
@@ -213,8 +258,8 @@ final class SharedRequests {
   }
 
   /**
-   * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
-   * unstored call can safely go on with a key of its own.
+   * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because the
+   * unstored calls can safely go on with a new key.
    */
   private static boolean isSeparable(List<Part> parts, List<JsonElement> results) {
     return results.stream().anyMatch(SynodProblem::isReceipt)

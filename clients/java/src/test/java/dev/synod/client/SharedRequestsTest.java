@@ -18,11 +18,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -50,7 +48,7 @@ public class SharedRequestsTest {
   private final MockWebServer broker = new MockWebServer();
   private final BlockingQueue<Exchange> arrived = new LinkedBlockingQueue<>();
   private final CompletableFuture<MockResponse> lastResponse = new CompletableFuture<>();
-  private final Queue<Runnable> senders = new ConcurrentLinkedQueue<>();
+  private final BlockingQueue<Runnable> senders = new LinkedBlockingQueue<>();
   private volatile boolean wasCanceled;
   private SynodClient client;
 
@@ -155,12 +153,18 @@ public class SharedRequestsTest {
   }
 
   @Test
-  public void afterARefusalEachCallIsSentAlone() throws Exception {
+  public void aRefusedRequestIsSentAgainInHalves() throws Exception {
+    List<Caller> others = List.of(produce("a"), produce("b"));
     Caller valid = produce("valid");
     Caller invalid = produce("invalid");
     Exchange refused = send();
     refused.answer(400, "{'code':'of-both','sideEffects':'none'}");
-    for (Exchange alone : List.of(arrived.take(), arrived.take())) {
+    Exchange firstHalf = send();
+    assertEquals(List.of("a", "b"), firstHalf.texts());
+    firstHalf.store(0, 1);
+    assertEquals(List.of(1), others.get(1).offsets());
+    send().answer(400, "{'code':'of-both','sideEffects':'none'}");
+    for (Exchange alone : List.of(send(), send())) {
       assertNotEquals(refused.key(), alone.key());
       if (alone.texts().equals(List.of("valid"))) {
         alone.store(0);
@@ -188,7 +192,7 @@ public class SharedRequestsTest {
     Caller failing = produce("b");
     send().answer(503, partialAppend(receipt(7), NO_QUORUM));
     assertEquals(List.of(7), healthy.offsets());
-    Exchange alone = arrived.take();
+    Exchange alone = send();
     assertEquals(List.of("b"), alone.texts());
     alone.store(0);
     assertEquals(List.of(0), failing.offsets());
@@ -371,8 +375,8 @@ public class SharedRequestsTest {
     }
   }
 
-  private Thread startSender() {
-    Thread sender = new Thread(senders.remove());
+  private Thread startSender() throws InterruptedException {
+    Thread sender = new Thread(senders.take());
     sender.start();
     return sender;
   }
