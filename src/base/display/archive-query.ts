@@ -17,6 +17,13 @@ const untrimmed = (files: readonly ListedFile[], quote: string): string =>
     .map((file) => `NOT (partition = ${file.partition} AND ${quote}offset${quote} < ${file.trimmedBelow})`)
     .join(' AND ')
 
+/**
+ * DuckDB fails a whole query for one value with half of a surrogate pair, which JSON allows. In such a value, this column replaces the
+ * escaped surrogates by U+FFFD. It is null for any value that DuckDB still cannot read.
+ */
+const JSON_COLUMN = String.raw`CASE form WHEN 'json' THEN coalesce(try(decode(value)::JSON),
+  try(regexp_replace(decode(value), '\\ud[89a-f]\w\w', '\\ufffd', 'gi')::JSON)) END AS json`
+
 /** SQL that defines a view with the topic's name. `endpoint` is the URL of an S3 server other than Amazon's. */
 export function duckdbQuery(topic: string, files: readonly ListedFile[], endpoint?: URL): string {
   const server = endpoint
@@ -26,7 +33,9 @@ export function duckdbQuery(topic: string, files: readonly ListedFile[], endpoin
     ? `CREATE OR REPLACE SECRET synod (TYPE s3, PROVIDER credential_chain${server});\n`
     : ''
   const condition = untrimmed(files, '"')
-  return `${secret}CREATE OR REPLACE VIEW "${topic}" AS FROM read_parquet([
+  return `${secret}CREATE OR REPLACE VIEW "${topic}" AS
+SELECT *, ${JSON_COLUMN}
+FROM read_parquet([
 ${files.map(({ address }) => `  ${sqlText(address)}`).join(',\n')}
 ], hive_partitioning = true)${condition && `\nWHERE ${condition}`};
 SELECT count(*) AS records FROM "${topic}";`

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { ErrorObject } from 'ajv/dist/2020.js'
 import { asBuffer } from '../codec/bytes.ts'
+import { BACKSLASH, COLON, QUOTE } from '../codec/json-syntax.ts'
 import { cutShort } from '../display/words.ts'
 import { parseJsonIfValid } from '../json.ts'
 
@@ -45,7 +46,31 @@ export function verdictOn(
   if (form === 'text' || form === 'bytes') return failed('form', `is ${form}, not JSON`)
   const parsed = form === 'json' || isUtf8(value) ? parseJsonIfValid(asBuffer(value).toString()) : undefined
   if (parsed === undefined) return failed('form', 'is not JSON')
+  // Parsers disagree on which of the two counts, so a reader could get the one that was not checked.
+  if (membersInText(value) !== membersInValue(parsed))
+    return failed('form', 'has two members with the same name in one object')
   return compiled.check(parsed, value.length)
+}
+
+/** Valid JSON has one colon outside its strings for each member. */
+function membersInText(json: Uint8Array): number {
+  let count = 0
+  for (let at = 0; at < json.length; at++)
+    if (json[at] === COLON) count++
+    else if (json[at] === QUOTE) while (json[++at] !== QUOTE) if (json[at] === BACKSLASH) at++
+  return count
+}
+
+function membersInValue(parsed: unknown): number {
+  let count = 0
+  for (const pending = [parsed]; pending.length > 0;) {
+    const value = pending.pop()
+    if (typeof value !== 'object' || value === null) continue
+    const children: unknown[] = Array.isArray(value) ? value : Object.values(value)
+    if (children !== value) count += children.length
+    for (const child of children) if (typeof child === 'object') pending.push(child)
+  }
+  return count
 }
 
 /** Such as `/total must be number`. */

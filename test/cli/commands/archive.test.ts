@@ -87,7 +87,10 @@ test('a query names each file, quotes its address, and leaves out trimmed record
   assert.equal(
     duckdbQuery('eu.orders', files, endpoint),
     `CREATE OR REPLACE SECRET synod (TYPE s3, PROVIDER credential_chain, ENDPOINT 'minio:9000', URL_STYLE 'path', USE_SSL false);
-CREATE OR REPLACE VIEW "eu.orders" AS FROM read_parquet([
+CREATE OR REPLACE VIEW "eu.orders" AS
+SELECT *, CASE form WHEN 'json' THEN coalesce(try(decode(value)::JSON),
+  try(regexp_replace(decode(value), '\\\\ud[89a-f]\\w\\w', '\\\\ufffd', 'gi')::JSON)) END AS json
+FROM read_parquet([
   's3://bucket/o''brien[1]/partition=0/a.parquet',
   's3://bucket/o''brien[1]/partition=1/b.parquet'
 ], hive_partitioning = true)

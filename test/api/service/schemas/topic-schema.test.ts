@@ -41,6 +41,17 @@ test('a topic with a schema @long', async (t) => {
   const refused = (call: Promise<unknown>, message: RegExp) =>
     assert.rejects(call, { code: 'schema-mismatch', message })
 
+  await t.test('refuses a repeated member, whose other value some readers would get', async () => {
+    await cluster.topic('twice', 1, { schema })
+    for (const value of ['{"total":"x","total":1}', '{"total":1,"a":[{"b":{"c":1},"\\u0062":null}]}'])
+      assert.match(
+        (await send('POST', 'topics/twice/records', value)).detail,
+        /two members with the same name/,
+      )
+    const tricky = String.raw`{"total":1,"a\":":"\\","__proto__":[{"total":":"},null]}`
+    assert.equal((await send('POST', 'topics/twice/records', tricky)).status, 201)
+  })
+
   await t.test('refuses whole batches, lines, transactions, values and schedules', async () => {
     await cluster.topic('all', 2, { schema, keyIndex: true })
     await cluster.topic('free')

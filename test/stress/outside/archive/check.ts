@@ -228,8 +228,10 @@ async function erase(scene: Scene, duckdb: Engine): Promise<void> {
     assert.equal(operation.state, 'done', JSON.stringify(operation))
   })
   // This reads every file in the bucket, so it also finds one that the list has forgotten.
-  const everything = `CREATE OR REPLACE VIEW orders AS FROM read_parquet('s3://history/**/*.parquet', hive_partitioning = true)`
-  const { lines } = await duckdb(`${await queryOf(scene, 'duckdb')}\n${everything}`, folder)
+  const everything = "read_parquet('s3://history/**/*.parquet', hive_partitioning = true);"
+  const query = (await queryOf(scene, 'duckdb')).replace(/read_parquet[^;]+;/, everything)
+  assert.ok(query.includes(everything), query)
+  const { lines } = await duckdb(query, folder)
   assertSameRecords('The bucket', lines, kept)
   assertSameRecords('HTTP', await orders.readPages(cluster.urlOf(1)), kept)
 }

@@ -179,7 +179,9 @@ export class Orders {
       const event = this.#events[number % this.#events.length]!
       const country = COUNTRIES[(number % 7) % COUNTRIES.length]!
       this.countByCountry.set(country, (this.countByCountry.get(country) ?? 0) + 1)
-      const value = `{"number":${number},"country":"${country}",${event.slice(1)}`
+      // `slice` cuts an emoji in this way, and DuckDB's parser refuses the result.
+      const note = number % 1_000 === 0 ? '"note":"\\ud83d",' : ''
+      const value = `{"number":${number},${note}"country":"${country}",${event.slice(1)}`
       return { key: `customer-${number % CUSTOMERS}`, value }
     })
   }
