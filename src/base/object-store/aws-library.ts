@@ -1,5 +1,8 @@
-// All that the S3 store takes from Amazon's SDK. The SDK is large, so this module is loaded at the first request.
+// All that the S3 store takes from Amazon's SDK and the libraries for proxies. They are large, so this module is loaded at the first request.
 import { getProfileName, loadSharedConfigFiles } from '@smithy/core/config'
+import { HttpsProxyAgent } from 'https-proxy-agent'
+import { getProxyForUrl } from 'proxy-from-env'
+import { StoreError } from './store.ts'
 
 export { defaultProvider } from '@aws-sdk/credential-provider-node'
 
@@ -13,4 +16,13 @@ export async function readAwsProfile(): Promise<{
   const profile = { ...configFile[name], ...credentialsFile[name] }
   const services = configFile[`services.${profile['services']}`]
   return { region: profile['region'], endpoint: services?.['s3.endpoint_url'] ?? profile['endpoint_url'] }
+}
+
+/** The agent that reaches an HTTPS URL through HTTPS_PROXY. Undefined if there is no proxy, or if NO_PROXY has the host. */
+export function proxyAgentFor(url: string): HttpsProxyAgent<string> | undefined {
+  const proxy = url.startsWith('https:') ? getProxyForUrl(url) : ''
+  if (proxy === '') return undefined
+  if (/^https?:/.test(proxy) && URL.canParse(proxy)) return new HttpsProxyAgent(proxy, { keepAlive: true })
+  // The message leaves the value out, because it may have a password.
+  throw new StoreError('usage', 'HTTPS_PROXY must be a URL such as http://proxy.example.org:3128.')
 }

@@ -1,6 +1,6 @@
 // One HTTP request to S3. It does not use `fetch`, which copies a body several times.
 import { createHash } from 'node:crypto'
-import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { request as httpRequest, type Agent, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { getSystemErrorMap } from 'node:util'
@@ -31,10 +31,10 @@ export async function hashInTurns(body: Uint8Array = new Uint8Array()): Promise<
 export async function exchangeWithS3(
   { url, headers }: { readonly url: URL; readonly headers: Headers },
   { method, body, range }: S3Request,
-  signal: AbortSignal,
+  { signal, agent }: { readonly signal: AbortSignal; readonly agent: Agent | undefined },
 ): Promise<{ status: number; bytes: Buffer }> {
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest
-  const request = send(url, { method, headers: Object.fromEntries(headers), signal })
+  const request = send(url, { method, headers: Object.fromEntries(headers), signal, agent })
   // HTTP has no empty range.
   if (range !== undefined)
     request.setHeader('range', `bytes=${range.position}-${range.position + Math.max(1, range.bytes) - 1}`)
@@ -49,7 +49,7 @@ export async function exchangeWithS3(
   } catch (cause) {
     if (cause instanceof StoreError) throw cause
     throw new StoreError('temporary', `S3 does not respond at ${url.origin}: ${failureText(cause)}.`, {
-      hint: 'Check AWS_ENDPOINT_URL and AWS_REGION. For a private CA, set NODE_EXTRA_CA_CERTS.',
+      hint: `Check ${agent === undefined ? '' : 'HTTPS_PROXY, '}AWS_ENDPOINT_URL and AWS_REGION. For a private CA, set NODE_EXTRA_CA_CERTS.`,
       cause,
     })
   } finally {

@@ -1,3 +1,4 @@
+import type { Agent } from 'node:http'
 import { AwsV4Signer } from 'aws4fetch'
 import type { defaultProvider } from './aws-library.ts'
 import { exchangeWithS3, failureText, hashInTurns, type S3Request } from './s3-exchange.ts'
@@ -9,7 +10,8 @@ const REGION_HINT = 'Set AWS_REGION to the region of the bucket.'
 const FULL_HINT = 'The bucket is full. Raise its quota, or free some space there.'
 const HINTS: Readonly<Record<string, string>> = {
   NoSuchBucket: 'Create the bucket first.',
-  AccessDenied: 'The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject.',
+  AccessDenied:
+    'The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject. If the bucket demands encryption, set AWS_SERVER_SIDE_ENCRYPTION.',
   InvalidAccessKeyId: 'Check AWS_ACCESS_KEY_ID, and AWS_ENDPOINT_URL if the bucket is not at Amazon.',
   SignatureDoesNotMatch: 'Check AWS_SECRET_ACCESS_KEY.',
   AuthorizationHeaderMalformed: REGION_HINT,
@@ -21,6 +23,8 @@ const HINTS: Readonly<Record<string, string>> = {
 interface Access {
   readonly region: string
   readonly bucketUrl: string
+  /** Undefined without a proxy. */
+  readonly agent: Agent | undefined
   /** Caches the credentials, and renews those of a role before they expire. */
   readonly provider: ReturnType<typeof defaultProvider>
 }
@@ -33,6 +37,7 @@ export class S3Store implements ObjectStore {
   readonly #prefix: string
   readonly #region = awsVariable('REGION') ?? awsVariable('DEFAULT_REGION')
   readonly #endpoint = awsVariable('ENDPOINT_URL_S3') ?? awsVariable('ENDPOINT_URL')
+  readonly #encryption = encryptionHeaders()
   #access: Access | undefined
   #hadCredentials = false
   /** aws4fetch derives one signing key for each secret and day, and keeps it here. */
@@ -110,11 +115,17 @@ export class S3Store implements ObjectStore {
     checkEndpoint(endpoint, 'The endpoint_url in ~/.aws/config')
     if (!/^[\w-]+$/.test(region) && endpoint === undefined)
       throw new StoreError('usage', `'${oneLine(region)}' is not a region.`, { hint: REGION_HINT })
+    const bucketUrl = bucketUrlOf(this.#bucket, region, endpoint)
+    // The role of a pod gets its credentials from STS, which is behind the proxy too.
+    const httpsAgent = sdk.proxyAgentFor(`https://sts.${region}.amazonaws.com`)
     // Concurrent first requests share one provider.
     return (this.#access ??= {
       region,
-      bucketUrl: bucketUrlOf(this.#bucket, region, endpoint),
-      provider: sdk.defaultProvider({ clientConfig: { region } }),
+      bucketUrl,
+      agent: sdk.proxyAgentFor(bucketUrl),
+      provider: sdk.defaultProvider({
+        clientConfig: { region, ...(httpsAgent && { requestHandler: { httpsAgent } }) },
+      }),
     })
   }
 
@@ -140,7 +151,7 @@ export class S3Store implements ObjectStore {
   #send(path: string, request: S3Request, timeoutMs?: number): Promise<Buffer | undefined> {
     const { method, body, range } = request
     return withTimeLimit(this.target, timeoutMs, async (limit) => {
-      const { region, bucketUrl, provider } = this.#access ?? (await this.#findAccess())
+      const { region, bucketUrl, agent, provider } = this.#access ?? (await this.#findAccess())
       const credentials = await provider().catch((cause: Error) => this.#failWithoutCredentials(cause))
       this.#hadCredentials = true
       // A broker runs for months, and a role gets a new secret every hour.
@@ -150,13 +161,16 @@ export class S3Store implements ObjectStore {
         method,
         url: `${bucketUrl}/${path}`,
         // The server checks the body against this hash.
-        headers: { 'x-amz-content-sha256': await hashInTurns(body) },
+        headers: {
+          'x-amz-content-sha256': await hashInTurns(body),
+          ...(method === 'PUT' && this.#encryption),
+        },
         region,
         service: 's3',
         cache: this.#signingKeys,
       }).sign()
       limit.check()
-      const { status, bytes } = await exchangeWithS3(signed, request, limit.signal)
+      const { status, bytes } = await exchangeWithS3(signed, request, { signal: limit.signal, agent })
       if (status < 300) return bytes
       if (status === 416 && range !== undefined) return Buffer.alloc(0)
       const xml = bytes.toString()
@@ -181,6 +195,16 @@ export class S3Store implements ObjectStore {
 function awsVariable(name: string): string | undefined {
   const value = process.env[`AWS_${name}`]
   return value === '' ? undefined : value
+}
+
+/** Amazon's tools have no variables for these headers, so the names are those of Apache Arrow's object store. */
+function encryptionHeaders(): Record<string, string> {
+  const keyId = awsVariable('SSE_KMS_KEY_ID')
+  const method = awsVariable('SERVER_SIDE_ENCRYPTION') ?? (keyId && 'aws:kms')
+  return {
+    ...(method && { 'x-amz-server-side-encryption': method }),
+    ...(keyId && { 'x-amz-server-side-encryption-aws-kms-key-id': keyId }),
+  }
 }
 
 /** A URL with a password is refused, because messages show the endpoint. */

@@ -34,6 +34,15 @@ const LOOKUPS_MAX = 16
 const PASSES_MAX = 10
 /** The error codes that a request can get after its topic was deleted, and perhaps created again. */
 const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
+/** With these error codes, a partition cannot be read although the rest of the cluster may work. */
+const UNREADABLE_CODES = [
+  'archive-damaged',
+  'archive-unavailable',
+  'replica-damaged',
+  'partition-stopped',
+  'no-leader',
+  'no-quorum',
+]
 
 /** Lists the non-internal topics that match the patterns. The list is linearizable: it has every change confirmed before the call. */
 export async function chosenTopics(
@@ -45,13 +54,16 @@ export async function chosenTopics(
 }
 
 /**
- * Saves all topics, in repeated passes until the snapshot is consistent. Topics that are still inconsistent in the last pass are omitted,
- * so that no tenant can block the whole backup. Fails with exit code `tryAgain` if an unsafe recovery happens meanwhile.
+ * Saves all topics, in repeated passes until the snapshot is consistent. Topics that cannot be read, or are still inconsistent in the last pass,
+ * are omitted, so that no tenant can block the whole backup. Fails with exit code `tryAgain` if an unsafe recovery happens meanwhile.
  */
 export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omitted: OmittedTopic[] }> {
   const cut = new Cut(job)
   for (let count = 1; ; count++) {
     const topics = await cut.pass()
+    const unreadable = [...cut.unreadable.values()]
+    // A backup without any topic would become the newest one, which a restore takes by default.
+    if (topics.length === 0 && unreadable.length > 0) throw unreadable[0]!.error
     const savers = topics.flatMap(({ id }) => cut.saversOf(id))
     const omitted = topics.flatMap(({ id, name }) => {
       const spoiled = cut.saversOf(id).find(({ fault }) => fault !== undefined)
@@ -78,13 +90,18 @@ export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omit
     for (const { name, config } of topics)
       if (config.origin !== null)
         job.reporter.warn(`${name} is still being restored, so its backup is incomplete.`)
-    return { topics: topics.filter(({ name }) => !omitted.some((each) => each.name === name)), omitted }
+    return {
+      topics: topics.filter(({ name }) => !omitted.some((each) => each.name === name)),
+      omitted: [...omitted, ...unreadable.map(({ name, reason }) => ({ name, reason }))],
+    }
   }
 }
 
 class Cut {
   /** The names of the topics that were deleted while the backup ran. */
   deleted: readonly string[] = []
+  /** The topics with a partition that cannot be read, by id. */
+  readonly unreadable = new Map<string, OmittedTopic & { readonly error: CommandError }>()
   /** Each topic as this backup has first seen it, by id. */
   readonly #seen = new Map<string, LiveTopic>()
   readonly #job: CutJob
@@ -124,8 +141,9 @@ class Cut {
     // Compare topic ids at the end. Requests use the topic's name, so they also succeed if it was deleted and created again.
     const remaining = new Set((await this.#topics()).map(({ id }) => id))
     this.deleted = [...this.#seen.values()].filter(({ id }) => !remaining.has(id)).map(({ name }) => name)
+    for (const id of this.unreadable.keys()) if (!remaining.has(id)) this.unreadable.delete(id)
     return live
-      .filter(({ id }) => remaining.has(id))
+      .filter(({ id }) => remaining.has(id) && !this.unreadable.has(id))
       .map(({ name, id, terms, config, replicationFactor: factor }) => {
         if (this.#failures.has(id)) throw this.#failures.get(id)
         const { groups = [], webhooks = [], deadLetterTopics = [] } = workers.get(id) ?? {}
@@ -167,9 +185,8 @@ class Cut {
       this.#savers.set(topic.id, savers)
       return savers.map((saver) => ({ topic, saver }))
     })
-    return isFirst
-      ? [sources]
-      : [true, false].map((wanted) => sources.filter(({ saver }) => saver.isUrgent === wanted))
+    const turnOf = ({ saver }: Source) => (saver.holdsSchemas ? 2 : isFirst || saver.isUrgent ? 0 : 1)
+    return [0, 1, 2].map((turn) => sources.filter((source) => turnOf(source) === turn))
   }
 
   async #ofEach<List>(topics: readonly LiveTopic[], save: (job: SavingJob, topic: string) => Promise<List>) {
@@ -180,9 +197,18 @@ class Cut {
   }
 
   async #each(sources: readonly Source[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
-    await mapConcurrently(sources, countMax, ({ topic, saver }) =>
-      this.#unlessDeleted(topic, () => step(saver)),
-    )
+    await mapConcurrently(sources, countMax, async ({ topic, saver }) => {
+      try {
+        if (!this.unreadable.has(topic.id)) await this.#unlessDeleted(topic, () => step(saver))
+      } catch (error) {
+        if (!isProblemWith(error, ...UNREADABLE_CODES)) throw error
+        this.unreadable.set(topic.id, {
+          name: topic.name,
+          reason: `${saver.name} could not be read. ${error.message}`,
+          error,
+        })
+      }
+    })
   }
 
   async #unlessDeleted<Result>({ id }: LiveTopic, work: () => Promise<Result>): Promise<Result | undefined> {

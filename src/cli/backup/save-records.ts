@@ -86,6 +86,14 @@ export class PartitionSaver {
     return this.fault !== undefined || isCompacted(this.#topic.config)
   }
 
+  /**
+   * Whether a schema registry keeps its state here. A producer registers a schema before it uses its id, so this partition is saved last,
+   * and up to the end that it has by then. A restored registry would otherwise give that id to another schema.
+   */
+  get holdsSchemas(): boolean {
+    return this.#topic.name.startsWith('_schemas')
+  }
+
   /** Roughly how many offsets there are to save in this partition. */
   get offsetCount(): number {
     return this.#latest.logEnd - this.#latest.logStart
@@ -191,6 +199,7 @@ export class PartitionSaver {
    */
   async #endOfCut(): Promise<number> {
     const { logStart, logEnd } = this.#latest
+    if (this.holdsSchemas) return logEnd
     let end = this.#before?.logEnd ?? logEnd
     const hasNews = this.#latest.markedCount !== this.#before?.markedCount
     for (let next = Math.max(end, logStart); hasNews && next < logEnd;) {

@@ -66,6 +66,18 @@ test('the S3 store copes with whatever a server responds @long', async (t) => {
   respond = () => {}
   await assert.rejects(store.get('a', undefined, 20), { kind: 'temporary', message: /has not responded/ })
 
+  process.env['AWS_SSE_KMS_KEY_ID'] = 'alias/synod'
+  const encrypting = openObjectStore('s3://bucket')
+  respond = ({ headers }, response) => {
+    const signed = headers.authorization!.match(/x-amz-server-side[\w-]+/g) ?? []
+    seen = signed.map((name) => headers[name])
+    response.end()
+  }
+  await encrypting.put('a', Buffer.alloc(9))
+  assert.deepEqual(seen, ['aws:kms', 'alias/synod'])
+  await encrypting.get('a')
+  assert.deepEqual(seen, [], 'S3 refuses a read with these headers.')
+
   respond = failure(416, 'InvalidRange')
   assert.equal(await part(), '')
   respond = failure(404, 'NoSuchKey')

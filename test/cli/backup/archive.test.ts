@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { within } from '../../support/eventually.ts'
@@ -33,6 +35,23 @@ test('a backup reads through the archive, and a restore archives again or does w
   assert.equal(await bare.direct('topic list'), '')
   await restore('--no-archive', bare)
   assert.equal(await bare.exported('orders'), exported)
+})
+
+test('a topic whose archive is out of reach, or lacks a file, fails alone', async (t) => {
+  const target = tempDir(t)
+  const { source, fresh, backUp, restore } = await startBackupScene(t, {
+    flags: { 'archive.target': target },
+  })
+  await source.topic('clicks', 5, '--set archive=true --set localRetentionMs=1s')
+  await source.topic('payments', 5)
+  await released(source.broker.ports, 'clicks', 5)
+  for (const lost of ['parquet', 'synod-archive']) {
+    for (const name of readdirSync(target, { recursive: true, encoding: 'utf8' }))
+      if (name.endsWith(lost)) rmSync(join(target, name))
+    await assert.rejects(backUp('--retry-for 0'), { exitCode: 1, message: /clicks\/0 could not be read/ })
+    await restore(`--topics payments --rename payments=${lost}`)
+    assert.equal(await fresh.exported(lost), await source.exported('payments'))
+  }
 })
 
 test('a backup reuses blocks whose history only the archive can still confirm', async (t) => {

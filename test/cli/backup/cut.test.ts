@@ -250,3 +250,17 @@ test('a topic that is created again just before its records are read does not fa
     [2, 0],
   )
 })
+
+test('a record that arrives during a backup is not saved without its schema', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t)
+  for (const topic of ['_schemas', 'orders']) await source.topic(topic, 1)
+  // A transaction that ends just before the cut extends `orders` beyond the first look at both topics.
+  before(source, /copy\/transactions/, async () => {
+    await source.put('_schemas', { text: 'new' })
+    await transact(source, 'k', 'new', 'orders', 'other')
+  })
+  await source.topic('other', 0)
+  await backUp()
+  await restore()
+  for (const topic of ['_schemas', 'orders']) assert.deepEqual(await textsOf(fresh, topic), ['new', 'v0'])
+})

@@ -131,7 +131,7 @@ async function takeBackup(
   run.print(created, createdText(created, target, run.elapsedMs))
   if (created.omitted !== undefined)
     throw new CommandError(EXIT.refused, omissionText(created.omitted), {
-      hint: 'The other topics are saved, and --keep spares the last backup of a missing one. If compaction overtakes each backup of a topic, raise its compactAfterMs and tombstoneMs, or save it by itself with --topics.',
+      hint: 'The other topics are saved, and --keep spares the last backup of a missing one. `synod doctor` shows why a topic cannot be read. If compaction overtakes each backup of a topic, raise its compactAfterMs and tombstoneMs, or save it by itself with --topics.',
     })
 }
 
