@@ -1871,6 +1871,170 @@ components:
       required:
         - items
       additionalProperties: false
+    IssuerSpec:
+      type: object
+      properties:
+        kind:
+          $ref: "#/components/schemas/IssuerKind"
+        issuer:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `iss` claim of its JWTs. Required for `jwt`.
+        audience:
+          description: A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+        audienceClaim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: The claim to use instead of `aud`.
+        subjectClaim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: "The claim that names the caller. Default: `sub`."
+        algorithms:
+          type: array
+          items:
+            $ref: "#/components/schemas/JwtAlgorithm"
+          minItems: 1
+          maxItems: 11
+          description: "The accepted algorithms. Default: all."
+        jwks:
+          $ref: "#/components/schemas/JsonWebKeySet"
+        jwksUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Where to fetch the keys. Default: OpenID discovery at `issuer`."
+        ca:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: The certificate of a private CA for fetching the keys, in PEM.
+        login:
+          $ref: "#/components/schemas/IssuerLogin"
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/IssuerRule"
+          maxItems: 100
+          description: All matching rules add their grants.
+        blocked:
+          type: array
+          items:
+            type: string
+            minLength: 1
+            maxLength: 255
+            description: A subject.
+          maxItems: 1000
+          description: Subjects whose credentials are rejected.
+        issuedAfter:
+          type: string
+          format: date-time
+          description: Credentials that were issued earlier are rejected.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - kind
+        - rules
+      additionalProperties: false
+    IssuerKind:
+      type: string
+      enum:
+        - jwt
+        - certificate
+      description: Whether callers show JWTs or client certificates.
+    JwtAlgorithm:
+      type: string
+      enum:
+        - ES256
+        - ES384
+        - ES512
+        - EdDSA
+        - Ed25519
+        - RS256
+        - RS384
+        - RS512
+        - PS256
+        - PS384
+        - PS512
+    JsonWebKeySet:
+      type: object
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            additionalProperties: {}
+          description: JSON Web Keys (RFC 7517).
+      required:
+        - keys
+      additionalProperties: false
+      description: The public keys. Brokers then fetch nothing.
+    IssuerLogin:
+      type: object
+      properties:
+        clientId:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: The id of a public client, which has no secret.
+        scope:
+          type: string
+          minLength: 1
+          maxLength: 1024
+          description: "The scopes to ask for, separated by spaces. Default: `openid`."
+        parameters:
+          type: object
+          additionalProperties:
+            type: string
+          description: Further parameters of the authorization request, such as `audience` or `resource`.
+        useIdToken:
+          type: boolean
+          description: Logs in with the ID token instead of the access token.
+        authorizationUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Default: from OpenID discovery at `issuer`."
+        tokenUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Default: from OpenID discovery at `issuer`."
+      required:
+        - clientId
+      additionalProperties: false
+      description: Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
+    IssuerRule:
+      type: object
+      properties:
+        claim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.
+        value:
+          description: "The exact text, number or boolean, or a prefix followed by `*`. Default: any value."
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join|transact):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+          maxItems: 100
+          description: What a matching caller may do. `{sub}` stands for its subject.
+        within:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join|transact):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+          maxItems: 100
+          description: The claim lists grants, and each counts if these cover it.
+        limits:
+          $ref: "#/components/schemas/Limits"
+      required:
+        - claim
+      additionalProperties: false
     ProtectedResource:
       type: object
       properties:
@@ -1890,6 +2054,269 @@ components:
       required:
         - resource
         - bearer_methods_supported
+    InventoryList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/ScopedInventories"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    ScopedInventories:
+      type: object
+      properties:
+        topic:
+          type: string
+          description: Empty for the API keys and issuers.
+        inventories:
+          type: array
+          items:
+            $ref: "#/components/schemas/Inventory"
+          description: One for each file.
+      required:
+        - topic
+        - inventories
+    Inventory:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^\w[\w.-]{0,63}$
+          description: Tells the files of a cluster apart.
+        paths:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]+$
+          description: The entries and fields that the file has declared.
+      required:
+        - name
+        - paths
+      additionalProperties: false
+    TopicSpec:
+      type: object
+      properties:
+        partitions:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: "The number of partitions. Default: 1."
+          format: int64
+        replicationFactor:
+          type: integer
+          minimum: 1
+          maximum: 7
+          description: "Replicas per partition. Default: 3, or all brokers if there are fewer."
+          format: int64
+        config:
+          $ref: "#/components/schemas/TopicConfigChange"
+      additionalProperties: false
+    TopicConfigChange:
+      type: object
+      properties:
+        retentionMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The age at which records are trimmed. null: no limit."
+          format: int64
+        retentionFrom:
+          type: string
+          enum:
+            - append
+            - timestamp
+          description: Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+        retentionBytes:
+          type:
+            - integer
+            - "null"
+          minimum: 1048576
+          maximum: 9007199254740991
+          description: "The size of a partition at which its oldest records are trimmed. null: no limit."
+          format: int64
+        archive:
+          type: boolean
+          description: Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history.
+        localRetentionMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter."
+          format: int64
+        localRetentionBytes:
+          type:
+            - integer
+            - "null"
+          minimum: 1048576
+          maximum: 9007199254740991
+          description: "The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes."
+          format: int64
+        archiveWithinMs:
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+          description: The longest time that a record waits to be archived.
+          format: int64
+        cleanup:
+          type: string
+          enum:
+            - delete
+            - none
+            - compact
+            - compact-delete
+          description: "`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records."
+        compactAfterMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Compaction keeps all records that are younger than this.
+          format: int64
+        compactWithinMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled."
+          format: int64
+        tombstoneMs:
+          type: integer
+          minimum: 1000
+          maximum: 9007199254740991
+          description: How long compaction keeps a tombstone at least, so that readers learn of it.
+          format: int64
+        onFull:
+          type: string
+          enum:
+            - trim
+            - reject
+          description: Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
+        maxRecordBytes:
+          type: integer
+          minimum: 1
+          maximum: 10485760
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
+          format: int64
+        schema:
+          type:
+            - object
+            - "null"
+          additionalProperties: {}
+          description: "A JSON Schema that the value of each new record must match. null: any value."
+        compression:
+          type: string
+          enum:
+            - producer
+            - gzip
+            - none
+          description: "`producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed."
+        maxLagMs:
+          type: integer
+          minimum: 100
+          maximum: 3600000
+          description: "MaxLag: the longest delay at which a replica still counts as in sync."
+          format: int64
+        maxLagSlots:
+          type: integer
+          minimum: 1
+          maximum: 1000000
+          description: The most log entries that an in-sync replica may lack.
+          format: int64
+        minInSync:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 7
+          description: "How many replicas must be in sync to accept a record. null: a majority of the replicas."
+          format: int64
+        leaderDomains:
+          type:
+            - string
+            - "null"
+          pattern: ^[^\s,]{1,255}(,[^\s,]{1,255}){0,6}$
+          description: "The failure domains in which the leaders should be, best first, with commas in between. null: any."
+        dedupWindowMs:
+          type: integer
+          minimum: 1000
+          maximum: 604800000
+          description: How long an idempotency key is remembered. Cannot be changed once the topic exists.
+          format: int64
+        dedupWindowCount:
+          type: integer
+          minimum: 1
+          maximum: 500000
+          description: How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
+          format: int64
+        partitioner:
+          type: string
+          enum:
+            - crc32
+            - murmur2
+          description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        keyIndex:
+          type: boolean
+          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
+        keyPlacement:
+          type: string
+          enum:
+            - checked
+            - free
+          description: With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+        kafkaSettings:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,4096}$
+          description: "What Kafka clients have set, as `name=value` with spaces in between. null: none."
+        transactions:
+          type: boolean
+          description: Whether transactions may write to the topic. An open one delays all readers of its partitions.
+        origin:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,200}$
+          description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
+        closed:
+          type: boolean
+          description: A closed topic takes no more records, and its readers end after the last one.
+      additionalProperties: false
+      description: Omitted settings keep their values, or get their defaults in a new topic.
+    WebhookSpec:
+      type: object
+      properties:
+        url:
+          type: string
+          maxLength: 1024
+          description: Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: "Sent with every request, such as `Authorization`. Their values are never returned. Default: none."
+        secret:
+          type: string
+          pattern: ^whsec_(?:[A-Za-z0-9+/]{4}){8,21}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
+          description: "Default: a random one, or the one that the webhook has."
+        from:
+          type: string
+          description: "Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read."
+        selection:
+          $ref: "#/components/schemas/Selection"
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+      required:
+        - url
+      additionalProperties: false
   parameters:
     topic-path:
       schema:
@@ -1913,6 +2340,15 @@ components:
       description: The partition number, starting at 0.
       name: partition
       in: path
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
     ticket-query:
       schema:
         type: string
@@ -1931,15 +2367,6 @@ components:
       description: The name of a consumer group, with at most 255 bytes.
       name: group
       in: path
-    pageToken-query:
-      schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
-      required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
-      in: query
   headers:
     Synod-Cluster:
       schema:
@@ -2797,6 +3224,54 @@ paths:
                 $ref: "#/components/schemas/RestoredApiKeys"
         default:
           $ref: "#/components/responses/Problem"
+  /v1/issuers/{issuer}/check:
+    post:
+      operationId: checkIssuer
+      tags:
+        - tools
+      summary: Check an issuer and the source of its keys
+      description: Changes nothing. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+            description: Your name for the issuer.
+            example: backend
+          required: true
+          description: Your name for the issuer.
+          name: issuer
+          in: path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              kind: jwt
+              issuer: https://shop.example.org
+              audience: synod
+              jwks:
+                keys:
+                  - kty: OKP
+                    crv: Ed25519
+                    x: 2bax0aMmZg4kV2nmPa4dbOc2Jk4vIFwHBBUPpBIxLeQ
+              rules:
+                - claim: sub
+                  grants:
+                    - read:inbox.{sub}.*
+            schema:
+              $ref: "#/components/schemas/IssuerSpec"
+      responses:
+        "204":
+          description: The broker has found no fault.
+        default:
+          $ref: "#/components/responses/Problem"
   /.well-known/oauth-protected-resource:
     get:
       operationId: getProtectedResource
@@ -2814,6 +3289,173 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ProtectedResource"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/inventories:
+    get:
+      operationId: listInventories
+      tags:
+        - tools
+      summary: List what the files of `synod apply` have declared
+      description: For the topics that the caller may manage, and for an administrator also the API keys and issuers. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-cursor
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/pageToken-query"
+      responses:
+        "200":
+          description: A page of inventories.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/InventoryList"
+        default:
+          $ref: "#/components/responses/Problem"
+    post:
+      description: Replaces the inventory with this name. One without paths is deleted. Needs `admin`.
+      operationId: saveAccessInventory
+      tags:
+        - tools
+      summary: Store which API keys and issuers a file declares
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              name: synod
+              paths:
+                - issuer/corp
+            schema:
+              $ref: "#/components/schemas/Inventory"
+      responses:
+        "204":
+          description: Stored.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/inventories:
+    post:
+      description: Replaces the inventory with this name. One without paths is deleted. Needs `manage:{topic}`.
+      operationId: saveTopicInventory
+      tags:
+        - tools
+      summary: Store what a file declares for a topic
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              name: synod
+              paths:
+                - group/mailer
+            schema:
+              $ref: "#/components/schemas/Inventory"
+      responses:
+        "204":
+          description: Stored.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/check:
+    post:
+      description: Changes nothing. The topic need not exist yet. Needs `manage:{topic}`.
+      operationId: checkTopic
+      tags:
+        - tools
+      summary: Check whether a topic could get these settings
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - topic-config-differs
+        - too-many-partitions
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-config
+        - not-enough-brokers
+        - archive-not-ready
+        - archive-in-use
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              config:
+                maxLagMs: 5000
+            schema:
+              $ref: "#/components/schemas/TopicSpec"
+      responses:
+        "204":
+          description: The broker has found no fault.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/check-webhook:
+    post:
+      description: Changes nothing. The topic need not exist yet. Needs `read:{topic}` and `manage:{topic}`.
+      operationId: checkWebhook
+      tags:
+        - tools
+      summary: Check the URL and the headers of a webhook
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              url: http://localhost:3000/orders
+            schema:
+              $ref: "#/components/schemas/WebhookSpec"
+      responses:
+        "204":
+          description: The broker has found no fault.
         default:
           $ref: "#/components/responses/Problem"
   /openapi.json:

@@ -26,7 +26,7 @@ export type AuditSubject = Pick<Caller, 'operationId' | 'path'> & { readonly cha
 export function isChange(route: {
   readonly method: string
   readonly access: AccessRule
-  readonly isAudited?: true
+  readonly isAudited?: boolean
 }): boolean {
   return route.isAudited ?? (route.method !== 'get' && !ROUTINE_RULES.includes(route.access))
 }

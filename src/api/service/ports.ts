@@ -13,6 +13,7 @@ import type { Log } from '../../services/log/port/log.ts'
 import type { NamedLeaders } from '../../services/metadata/port/named-leaders.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
+import type { Inventories } from '../../services/metadata/port/inventory.ts'
 import type { Schedules } from '../../services/schedules/port/schedules.ts'
 import type { Transactions } from '../../services/transactions/port/transactions.ts'
 import type { Webhooks } from '../../services/webhooks/port/webhooks.ts'
@@ -28,6 +29,7 @@ export interface Ports {
   readonly copies: LogCopies
   readonly archive: ArchiveFiles & ArchiveAdmin
   readonly topics: Topics
+  readonly inventories: Inventories
   readonly namedLeaders: NamedLeaders
   readonly cluster: Cluster
   readonly operations: OperationsPort
@@ -56,6 +58,7 @@ export interface DirectPorts {
     Topics,
     'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition'
   >
+  readonly inventories: Pick<Inventories, 'put'>
   readonly groups: Pick<ConsumerGroups, 'find' | 'delete' | 'removeMember' | 'lagSamples'>
   readonly webhooks: Pick<Webhooks, 'get' | 'test'>
   readonly statistics: Pick<Statistics, 'brokers'>

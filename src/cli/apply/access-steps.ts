@@ -9,35 +9,48 @@ import { dataOf } from '../client/cluster-client.ts'
 import { ownedText, ownedWorkOf } from '../client/owned-work.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredKey, Section } from './schema.ts'
-import { areAlike, existingIssuers, isExpired } from './state.ts'
+import { areAlike, existingIssuers, isExpired, without } from './state.ts'
 import { fieldChanges, hasRight, ONLY_NEW, type PlannedStep, type Planning } from './step.ts'
 
 type IssuerBody = Schemas['IssuerSpec']
 
 const ISSUER = '/v1/issuers/{issuer}'
 const KEY = '/v1/api-keys/{apiKey}'
+/** These fields say together where an issuer's keys come from, and some exclude each other. */
+const KEY_SOURCES = ['jwks', 'jwksUrl', 'ca']
 
 export async function issuerSteps(planning: Planning, issuers: Section<IssuerBody>): Promise<PlannedStep[]> {
   const { cluster, file, caller, notes } = planning
   if (!hasRight(planning, ['issuers'], 'admin')) return []
   const existing = await existingIssuers(cluster)
-  const steps = file.entries(['issuers'], issuers).flatMap(([name, body, path]): PlannedStep[] => {
+  const steps = file.entries(['issuers'], issuers).flatMap(([name, declared, path]): PlannedStep[] => {
     const before = existing.get(name)
+    const body = withUndeclared(planning, name, declared, before)
     const wanted = asStored(body, before)
     checkIssuer(planning, path, wanted)
     const changes = before === undefined ? fieldChanges({}, body) : fieldChanges(before, wanted)
     if (changes.length === 0) return []
     const request = { params: { path: { issuer: name } }, headers: before ? {} : ONLY_NEW, body }
     const action = before === undefined ? 'create' : 'change'
+    const check: PlannedStep['run'] = ({ api }) =>
+      api.POST(`${ISSUER}/check`, { params: request.params, body })
     return [
-      { action, kind: 'issuer', name, path, changes, run: ({ api }) => dataOf(api.PUT(ISSUER, request)) },
+      {
+        action,
+        kind: 'issuer',
+        name,
+        path,
+        changes,
+        check,
+        run: ({ api }) => dataOf(api.PUT(ISSUER, request)),
+      },
     ]
   })
   for (const [name, { kind }] of planning.prune === true ? existing : []) {
     if (Object.hasOwn(issuers, name)) continue
     if (caller.principal.startsWith(kind === 'jwt' ? `jwt:${name}/` : 'certificate:'))
       notes.push(`--prune keeps the issuer ${name}, because you are using it.`)
-    else
+    else if (planning.inventory.giveUp({ kind: 'issuer', name }))
       steps.push({
         action: 'delete',
         kind: 'issuer',
@@ -48,6 +61,38 @@ export async function issuerSteps(planning: Planning, issuers: Section<IssuerBod
       })
   }
   return steps
+}
+
+/**
+ * Adds what others have set, because a PUT replaces the whole issuer. The file owns only those values of `blocked` and `issuedAfter` that
+ * it has given itself, so it never lets in someone whom an operator has shut out.
+ */
+function withUndeclared(
+  { inventory }: Planning,
+  name: string,
+  declared: IssuerBody,
+  before: IssuerBody | undefined,
+): IssuerBody {
+  const { blocked = [], issuedAfter, ...fields } = declared
+  const isDropped = inventory.declare({ kind: 'issuer', name }, [
+    ...Object.keys(fields),
+    ...blocked.map((subject) => `blocked=${subject}`),
+    ...(issuedAfter === undefined ? [] : [`issuedAfter=${issuedAfter}`]),
+  ])
+  if (before?.kind !== declared.kind) return declared
+  const hasOwnKeys = declared.issuer !== before.issuer || KEY_SOURCES.some((field) => field in declared)
+  const kept = without(before, [...Object.keys(before).filter(isDropped), ...(hasOwnKeys ? KEY_SOURCES : [])])
+  const stillBlocked = before.blocked?.filter((subject) => !isDropped(`blocked=${subject}`)) ?? []
+  const times = [issuedAfter, isDropped(`issuedAfter=${before.issuedAfter}`) ? undefined : before.issuedAfter]
+  return {
+    ...kept,
+    ...fields,
+    blocked: [...new Set([...stillBlocked, ...blocked])],
+    issuedAfter: times
+      .filter((time) => time !== undefined)
+      .sort()
+      .at(-1),
+  } as IssuerBody
 }
 
 /** An issuer as a broker shows it after storing it. The broker discovers the login's URLs, and drops the unused members of keys. */
@@ -87,6 +132,10 @@ export async function keySteps(planning: Planning, keys: Section<DeclaredKey>): 
   const existing = await listApiKeys(cluster)
   const isOwn = ({ id }: Schemas['ApiKey']) => caller.principal === `api-key:${id}`
   const steps = file.entries(['apiKeys'], keys).flatMap(([name, declared, path]): PlannedStep[] => {
+    const isDropped = planning.inventory.declare(
+      { kind: 'api-key', name },
+      Object.keys(declared.limits ?? {}),
+    )
     const named = existing.filter((key) => (name === ANONYMOUS ? key.id : key.name) === name)
     // An expired key counts only if there is no other, so that a key is never created twice.
     const current = named.every(isExpired) ? named : named.filter((key) => !isExpired(key))
@@ -103,14 +152,17 @@ export async function keySteps(planning: Planning, keys: Section<DeclaredKey>): 
         'This would take admin away from the API key that you are using.',
         'Apply the file with another one.',
       )
-    return current.flatMap((key) => keyChange(key, declared, path))
+    return current.flatMap((key) => keyChange(key, declared, path, isDropped))
   })
   for (const key of planning.prune === true ? existing : []) {
     const { id, name } = key
     if (Object.hasOwn(keys, name)) continue
+    if (isOwn(key)) notes.push(`--prune keeps the API key ${name}, because you are using it.`)
+    if (isOwn(key) || !planning.inventory.giveUp({ kind: 'api-key', name })) continue
     if (id === ANONYMOUS)
-      steps.push(...keyChange(key, { grants: [] }, ['apiKeys']).map((step) => ({ ...step, losses: [] })))
-    else if (isOwn(key)) notes.push(`--prune keeps the API key ${name}, because you are using it.`)
+      steps.push(
+        ...keyChange(key, { grants: [] }, ['apiKeys'], () => false).map((step) => ({ ...step, losses: [] })),
+      )
     else
       steps.push({
         action: 'delete',
@@ -149,9 +201,15 @@ function keyCreation(
 }
 
 /** A key keeps its expiry if the file has none, so that a temporary key never becomes a lasting one by omission. */
-function keyChange(key: Schemas['ApiKey'], entry: DeclaredKey, path: EntryPath): PlannedStep[] {
+function keyChange(
+  key: Schemas['ApiKey'],
+  entry: DeclaredKey,
+  path: EntryPath,
+  isDropped: (limit: string) => boolean,
+): PlannedStep[] {
   // A cluster begins with limits for anonymous callers, which protect it.
-  const declared = key.id === ANONYMOUS ? { ...entry, limits: { ...key.limits, ...entry.limits } } : entry
+  const dropped = key.id === ANONYMOUS ? [] : Object.keys(key.limits).filter(isDropped)
+  const declared = { ...entry, limits: { ...without(key.limits, dropped), ...entry.limits } }
   const compared = ({ grants, limits, expiresAt = key.expiresAt }: DeclaredKey) => ({
     grants: [...new Set(grants)].sort(),
     limits: limits ?? {},
@@ -159,10 +217,10 @@ function keyChange(key: Schemas['ApiKey'], entry: DeclaredKey, path: EntryPath):
   })
   const changes = fieldChanges(compared(key), compared(declared))
   if (changes.length === 0) return []
-  const removed = Object.fromEntries(Object.keys(key.limits).map((name) => [name, null]))
+  const removed = Object.fromEntries(dropped.map((name) => [name, null]))
   const request = {
     params: { path: { apiKey: key.id } },
-    body: { ...declared, limits: { ...removed, ...declared.limits } },
+    body: { ...declared, limits: { ...removed, ...entry.limits } },
   }
   const run: PlannedStep['run'] = ({ api }) => dataOf(api.PATCH(KEY, request))
   return [{ action: 'change', kind: 'api-key', name: key.name, id: key.id, path, changes, run }]

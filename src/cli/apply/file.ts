@@ -11,6 +11,7 @@ import { parseTimestamp, timeText } from '../../base/time/timestamp.ts'
 import { GRANT_HINT } from '../../services/access/grants.ts'
 import { readNamedFile, variable } from '../client/credentials.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
+import { printable } from '../process/text.ts'
 import { VARIABLE, type Declaration, type Section, type Shape } from './schema.ts'
 
 export type EntryPath = readonly (string | number)[]
@@ -31,11 +32,18 @@ const TYPE_TEXTS: Section<string> = {
 const UNIT_TEXTS = { duration: A_DURATION, size: 'a size such as 10GB or 512MiB' }
 const TOPIC_SECTIONS: readonly unknown[] = ['groups', 'webhooks', 'schedules']
 
-/** For `yaml`, which then keeps long integers exact as bigints. */
-export const EXACT_NUMBERS = {
+/** A name such as 2026.10 stays a text, and a long integer stays exact as a bigint. */
+const YAML_OPTIONS = {
+  stringKeys: true,
+  merge: true,
   intAsBigInt: true,
   reviver: (_: unknown, value: unknown) =>
     typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value,
+}
+
+/** The text that `expand` turns back into this one. */
+export function escapeVariables(text: string): string {
+  return text.replaceAll(VARIABLE, (found) => `$${found}`)
 }
 
 export class DeclarationFile {
@@ -47,7 +55,7 @@ export class DeclarationFile {
   /** Errors: `usage` if the file cannot be read, or is not YAML. */
   constructor(name: string) {
     this.name = name
-    const options = { ...EXACT_NUMBERS, lineCounter: this.#lines, prettyErrors: false, merge: true }
+    const options = { ...YAML_OPTIONS, lineCounter: this.#lines, prettyErrors: false }
     const text = readNamedFile(name, name)
     this.#document = parseDocument(text, options)
     const hint = 'Check the indentation, and put a text in quotes if it has any of : # { } * @.'
@@ -66,23 +74,27 @@ export class DeclarationFile {
   read(shape: Shape): Declaration {
     let content: unknown
     try {
-      content = this.#document.toJS(EXACT_NUMBERS)
+      content = this.#document.toJS(YAML_OPTIONS)
     } catch (error) {
       this.fault([], `${messageOf(error)}.`, 'Put a text in quotes if it begins with *.')
     }
     return (this.#checked(content ?? null, shape, []) ?? {}) as Declaration
   }
 
+  /** Whether an entry has a fault of its own. Those of a topic's groups, webhooks and schedules do not count for the topic. */
+  hasFaultIn(path: EntryPath): boolean {
+    return this.#faults.some(
+      (fault) =>
+        path.every((part, index) => fault.path[index] === part) &&
+        !TOPIC_SECTIONS.includes(fault.path[path.length]),
+    )
+  }
+
   /** The entries of a section that have no fault of their own. */
   entries<Item>(path: EntryPath, section: Section<Item> | undefined): [string, Item, EntryPath][] {
     return Object.entries(section ?? {}).flatMap(([name, item]): [string, Item, EntryPath][] => {
       const at = [...path, name]
-      const isFaulty = this.#faults.some(
-        (fault) =>
-          at.every((part, index) => fault.path[index] === part) &&
-          !TOPIC_SECTIONS.includes(fault.path[at.length]),
-      )
-      return isFaulty ? [] : [[name, item, at]]
+      return this.hasFaultIn(at) ? [] : [[name, item, at]]
     })
   }
 
@@ -101,9 +113,10 @@ export class DeclarationFile {
     }
   }
 
-  /** Replaces each `${NAME}` with that variable. */
+  /** Replaces each `${NAME}` with that variable, and each `$${NAME}` with `${NAME}`. */
   expand(path: EntryPath, text: string): string {
-    return text.replaceAll(VARIABLE, (_, name: string) => {
+    return text.replaceAll(VARIABLE, (found, name: string) => {
+      if (found.startsWith('$$')) return found.slice(1)
       if (variable(name) === undefined)
         this.fault(path, `The variable ${name} is not set.`, 'Set it in the environment of this command.')
       return variable(name) ?? ''
@@ -121,6 +134,7 @@ export class DeclarationFile {
     const texts = this.#faults
       .toSorted((a, b) => a.offset - b.offset)
       .map(({ offset, detail, hint }) => `${this.#placeAt(offset)}: ${detail}\n  ${hint}`)
+      .map(printable)
     const head = `${this.name} has ${plural(texts.length, 'fault')}, so nothing was applied.`
     throw new CommandError(EXIT.usage, [head, ...texts].join('\n\n'))
   }
@@ -143,10 +157,19 @@ export class DeclarationFile {
     return offset
   }
 
+  /** Where a text is expected, 2026.10 and 007 mean these characters, although YAML reads them as the numbers 2026.1 and 7. */
+  #asWritten(value: unknown, { type }: Shape, path: EntryPath): unknown {
+    // The value of a rule has no type, but brokers compare it as a text.
+    const isText = [type].flat().includes('string') || (path.at(-3) === 'rules' && path[0] === 'issuers')
+    if (!isText || (typeof value !== 'number' && typeof value !== 'bigint')) return value
+    const node = this.#document.getIn(path, true)
+    return isScalar(node) ? node.source : value
+  }
+
   /** Checks a value against its shape, and returns it as the API takes it. Undefined if it is invalid. */
   #checked(given: unknown, shape: Shape, path: EntryPath): unknown {
     const name = path.findLast((part) => typeof part === 'string') ?? 'The file'
-    const value = converted(given, shape, name)
+    const value = converted(this.#asWritten(given, shape, path), shape, name)
     if (!fits(value, shape)) {
       // The message leaves the value out, because it could be a secret.
       const subject = typeof path.at(-1) === 'number' ? `An item of ${name}` : name

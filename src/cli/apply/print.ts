@@ -1,4 +1,5 @@
 // Writes the synod.yaml of a running cluster.
+import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { Schemas } from 'synod-client/api'
 import { Document, isScalar, visit } from 'yaml'
@@ -12,7 +13,7 @@ import { defaultGroupConfig } from '../../services/groups/port/settings.ts'
 import { listApiKeys } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { Output } from '../process/output.ts'
-import { namesText } from '../process/text.ts'
+import { printable, namesText } from '../process/text.ts'
 import { TOOL_SETTINGS, type Section } from './schema.ts'
 import {
   allWebhooks,
@@ -27,9 +28,10 @@ import {
   TOPIC_DEFAULTS,
   WEBHOOK_DEFAULTS,
   without,
-  withSettings,
 } from './state.ts'
+import { escapeVariables } from './file.ts'
 
+const DEPTH_MAX = 100
 const HEAD = ` yaml-language-server: $schema=synod.schema.json
  For that file: synod apply --schema > synod.schema.json`
 
@@ -51,7 +53,7 @@ export async function printDeclaration(
     )
   const webhooks = groupBy(await allWebhooks(cluster), ({ topic }) => topic)
   const topics = await mapConcurrently(own, READS_AT_ONCE, async (topic) => {
-    return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [])] as const
+    return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [], output)] as const
   })
   if (
     own.some(({ name }) =>
@@ -65,33 +67,83 @@ export async function printDeclaration(
     topics: sectionOf(topics),
     ...(permits(grants, 'admin') && (await accessSections(cluster, output))),
   }
-  if (isJson) return output.line(stringifyJson(content))
+  output.line(withEscapes(isJson ? stringifyJson(content) : yamlOf(content)))
+}
+
+function yamlOf(content: object): string {
   const document = new Document(content, { aliasDuplicateObjects: false })
   document.commentBefore = HEAD
-  visit(document, { Seq: (_, list) => void (list.flow = list.items.every(isScalar)) })
-  output.line(document.toString({ flowCollectionPadding: false, lineWidth: 120 }).trimEnd())
+  visit(document, {
+    Seq: (_, list) => void (list.flow = list.items.every(isScalar)),
+    Scalar(_, scalar) {
+      // Without quotes, a key `<<` would merge its value into its parent.
+      if (typeof scalar.value === 'string' && /^<<$|[\p{C}\p{Zl}\p{Zp}]/u.test(scalar.value))
+        scalar.type = 'QUOTE_DOUBLE'
+    },
+  })
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0, doubleQuotedAsJSON: true }).trimEnd()
+}
+
+/** Escapes the characters that JSON allows in a string, but that could control a terminal or hide text from a reviewer. */
+function withEscapes(text: string): string {
+  return text.replaceAll(
+    /[\x7f-\x9f\u2028-\u202e\u2066-\u2069\ufeff]/g,
+    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
+/** Whether a file can hold the value. JSON has no exact form for 1e999 and -0, and the parser of YAML recurses. */
+function isPrintable(value: unknown, depth = 0): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  if (typeof value !== 'object' || value === null) return true
+  return depth < DEPTH_MAX && Object.values(value).every((each) => isPrintable(each, depth + 1))
+}
+
+/**
+ * The variable for a header's value. Tenants choose all parts of its name, so the hash keeps them from naming the variable of another
+ * webhook, or from getting its value at another URL.
+ */
+function variableOf({ topic, name, url }: Schemas['Webhook'], header: string): string {
+  const digest = hash('sha256', JSON.stringify([topic, name, url, header])).slice(0, 16)
+  return `webhook_${name}_${header}_${digest}`.toUpperCase().replaceAll(/\W/g, '_')
 }
 
 async function topicEntry(
   cluster: ClusterClient,
   topic: Schemas['TopicSummary'],
   webhooks: readonly Schemas['Webhook'][],
+  output: Output,
 ) {
   const groups = [...(await existingGroups(cluster, topic.name))].map(
     ([name, { mode, selection, config = {} }]) =>
       [name, { mode, selection, config: beyondDefaults(config, defaultGroupConfig(mode)) }] as const,
   )
-  const hooks = webhooks.map(withSettings).map(({ name, url, headerNames, selection, config }) => {
-    const variableOf = (header: string) => `webhook_${name}_${header}`.toUpperCase().replaceAll(/\W/g, '_')
-    const headers = sectionOf(headerNames.map((header) => [header, `\${${variableOf(header)}}`]))
-    return [name, { url, headers, selection, config: beyondDefaults(config, WEBHOOK_DEFAULTS) }] as const
+  const omit = (what: string, reason: string): [] => {
+    output.note(printable(`The file omits the ${what} of ${topic.name}. ${reason}`))
+    return []
+  }
+  const hooks = webhooks.flatMap((webhook) => {
+    const { name, url, headerNames, selection, config, verdict } = webhook
+    if (config === undefined) return omit(`webhook ${name}`, verdict.message)
+    const headers = sectionOf(headerNames.map((header) => [header, `\${${variableOf(webhook, header)}}`]))
+    return [
+      [
+        name,
+        { url: escapeVariables(url), headers, selection, config: beyondDefaults(config, WEBHOOK_DEFAULTS) },
+      ] as const,
+    ]
   })
+  const schedules = [...(await existingSchedules(cluster, topic.name))].flatMap((entry) =>
+    isPrintable(entry)
+      ? [entry]
+      : omit(`schedule ${entry[0]}`, 'Its value is nested too deeply, or has a number that would change.'),
+  )
   return {
     partitions: topic.partitionCount,
     config: beyondDefaults(without(topic.config, TOOL_SETTINGS), TOPIC_DEFAULTS),
     groups: sectionOf(groups),
     webhooks: sectionOf(hooks),
-    schedules: sectionOf([...(await existingSchedules(cluster, topic.name))]),
+    schedules: sectionOf(schedules),
   }
 }
 

@@ -1,14 +1,17 @@
 // Makes the whole plan, and only then carries it out.
+import { parse } from 'node:path'
 import type { Schemas } from 'synod-client/api'
 import { stringifyJson } from 'synod-client/internal/exact-json'
 import { sh } from '../../base/codec/shell-word.ts'
 import { listText, plural } from '../../base/display/words.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { ANONYMOUS } from '../../services/access/principal.ts'
+import { permits } from '../../services/access/requirements.ts'
 import { whichCluster } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { confirmationNeeded } from '../client/deletions.ts'
 import { warnIfBehind, warnOfEndedWork } from '../client/owned-work.ts'
-import { CommandError } from '../process/errors.ts'
+import { EXIT, CommandError } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { namesText, printable } from '../process/text.ts'
 import { issuerSteps, keySteps } from './access-steps.ts'
@@ -16,6 +19,8 @@ import { DeclarationFile } from './file.ts'
 import { declarationShape, type Declaration, type Section } from './schema.ts'
 import { stepText, stepTitle, type PlannedStep, type Planning, type PlanOptions } from './step.ts'
 import { topicSteps } from './topic-steps.ts'
+import { FileInventory } from './inventory.ts'
+import { READS_AT_ONCE } from './state.ts'
 
 export interface ApplyOptions extends PlanOptions {
   readonly cluster: ClusterClient
@@ -36,8 +41,11 @@ export async function applyFile(
   const { cluster, json, dryRun = false } = options
   const file = new DeclarationFile(name)
   const caller = await dataOf(cluster.api.GET('/v1/whoami'))
-  const planning: Planning = { ...options, caller, file, notes: [] }
-  const { steps, firstAdmin } = await plan(planning, file.read(await declarationShape(cluster)))
+  const declaration = file.read(await declarationShape(cluster))
+  const inventory = await FileInventory.read(cluster, declaration.name ?? defaultName(name))
+  const planning: Planning = { ...options, caller, file, inventory, notes: [] }
+  const { steps, firstAdmin } = await plan(planning, declaration)
+  await mapConcurrently(steps, READS_AT_ONCE, (step) => checkStep(step, planning))
   file.throwFaults()
   const risky = steps.filter(({ losses }) => losses !== undefined)
   const isUnconfirmed = risky.length > 0 && options.yes !== true
@@ -45,7 +53,7 @@ export async function applyFile(
   const reported: object[] = []
   const apiKeys: Record<string, string> = {}
   const report = (step: PlannedStep, secret?: string): void => {
-    const { run: _run, path: _path, ...fields } = step
+    const { run: _run, check: _check, path: _path, ...fields } = step
     reported.push({ ...fields, secret: options.showSecrets ? secret : undefined })
     if (json !== true) output.line(stepText(step) + secretText(step, secret, options))
   }
@@ -61,6 +69,7 @@ export async function applyFile(
       if (step === firstAdmin)
         current = cluster.at(cluster.urls, { ...cluster.credentials, key: () => secret })
     }
+    if (!isShownOnly) await saveInventory(planning, steps, current)
   } finally {
     // Also after a failure, because the steps before it may have created secrets.
     const applied = !isShownOnly && reported.length === steps.length
@@ -84,6 +93,34 @@ export async function applyFile(
         (isUnconfirmed ? ' That needs --yes.' : ''),
     )
   return apiKeys
+}
+
+function defaultName(file: string): string {
+  return parse(file)
+    .name.replaceAll(/^\W|[^\w.-]/g, '_')
+    .slice(0, 64)
+}
+
+async function checkStep({ check, path }: PlannedStep, { cluster, file }: Planning): Promise<void> {
+  try {
+    if (!file.hasFaultIn(path)) await check?.(cluster.with({ isRepeatable: true }))
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.exitCode !== EXIT.refused) throw error
+    file.fault(path, error.message, error.hint ?? '')
+  }
+}
+
+/** This comes last, so that a run which has failed halfway leaves the next one the same fields to reset. */
+async function saveInventory(
+  { inventory, caller, notes }: Planning,
+  steps: readonly PlannedStep[],
+  cluster: ClusterClient,
+) {
+  const deleted = new Set(
+    steps.flatMap(({ action, kind, name }) => (action === 'delete' && kind === 'topic' ? name : [])),
+  )
+  const mayManage = (topic: string) => !deleted.has(topic) && permits(caller.grants, 'manage', { topic })
+  notes.push(...(await inventory.save(cluster.with({ isRepeatable: true }), mayManage)))
 }
 
 function summaryText(steps: readonly PlannedStep[], where: string, name: string, isDryRun: boolean): string {

@@ -8,6 +8,7 @@ import { ISSUER_NAME } from '../../services/access/issuers.ts'
 import { KEY_NAME } from '../../services/access/principal.ts'
 import { GROUP_NAME, GROUP_NAME_HINT } from '../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../services/metadata/port/webhook.ts'
+import { INVENTORY_NAME, INVENTORY_NAME_HINT } from '../../services/metadata/port/inventory.ts'
 import { SCHEDULE_NAME } from '../../services/schedules/port/name.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 
@@ -21,6 +22,7 @@ export type DeclaredTopic = Schemas['TopicSpec'] & {
 }
 
 export interface Declaration {
+  readonly name?: string
   readonly topics?: Section<DeclaredTopic>
   readonly issuers?: Section<Schemas['IssuerSpec']>
   readonly apiKeys?: Section<DeclaredKey>
@@ -46,7 +48,8 @@ export interface Shape {
 
 /** The topic settings that a restore and Kafka's tools keep their state in. */
 export const TOOL_SETTINGS = ['origin', 'kafkaSettings']
-export const VARIABLE = /\$\{([A-Za-z_]\w*)\}/g
+/** A second `$` before it escapes a variable. */
+export const VARIABLE = /\$?\$\{([A-Za-z_]\w*)\}/g
 
 const SIZE = `^[1-9][0-9]*(?:B|${SIZE_UNITS.map(([unit]) => unit).join('|')})?$`
 const NAME_HINT = 'A name begins with a letter or a digit, and continues with those, dots, dashes and _.'
@@ -85,6 +88,11 @@ export async function declarationShape(cluster: ClusterClient): Promise<Shape> {
     type: 'object',
     additionalProperties: false,
     properties: {
+      name: {
+        type: 'string',
+        pattern: INVENTORY_NAME.source,
+        description: `The name under which the cluster remembers what this file has declared. ${INVENTORY_NAME_HINT}`,
+      },
       topics: section(edited(topic, sections), TOPIC_NAME, TOPIC_NAME_HINT),
       issuers: section(body('IssuerSpec'), ISSUER_NAME),
       apiKeys: section(edited(body('ApiKeySpec'), {}, ['name']), KEY_NAME),

@@ -1,7 +1,7 @@
 // Reads what a cluster has, in the terms of synod.yaml.
 import { isDeepStrictEqual } from 'node:util'
 import type { Schemas } from 'synod-client/api'
-import { parse } from 'yaml'
+import { parserOf } from 'synod-client/internal/exact-json'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { mapConcurrently } from '../../base/collections.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../base/topic-settings.ts'
@@ -13,7 +13,6 @@ import { getGroup, listTopics } from '../client/calls.ts'
 import { allItems, dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { EXACT_NUMBERS } from './file.ts'
 import { TOOL_SETTINGS, type DeclaredSchedule, type Section } from './schema.ts'
 
 export type ExistingGroup = Pick<Schemas['GroupSpec'], 'selection' | 'config'> & {
@@ -39,9 +38,7 @@ export function sectionOf(entries: readonly (readonly [string, unknown])[]): Sec
 }
 
 /** Parses JSON as the file is parsed, so that long integers compare exactly. */
-export function parseExactJson(source: string): unknown {
-  return parse(source, EXACT_NUMBERS.reviver, { ...EXACT_NUMBERS, uniqueKeys: false })
-}
+export const parseExactJson = parserOf({ bigints: true })
 
 export async function existingTopics(cluster: ClusterClient): Promise<Map<string, Schemas['TopicSummary']>> {
   const topics = await listTopics(cluster, '', { consistency: 'linearizable' })
@@ -55,11 +52,13 @@ export async function existingGroups(
   names?: readonly string[],
 ): Promise<Map<string, ExistingGroup>> {
   if (names !== undefined) return findEach(names, (name) => getGroup(cluster, { topic, name }))
-  const groups = await allItems((query) =>
-    dataOf(cluster.api.GET(`${TOPIC}/copy/groups`, { params: { path: { topic }, query } })),
-  )
+  const groups = await allGroupsOf(cluster, topic)
   const own = groups.filter(({ name, createdByKafka }) => createdByKafka !== true && !isWebhookGroup(name!))
   return new Map(own.map((group) => [group.name!, group]))
+}
+
+export function allGroupsOf({ api }: ClusterClient, topic: string) {
+  return allItems((query) => dataOf(api.GET(`${TOPIC}/copy/groups`, { params: { path: { topic }, query } })))
 }
 
 /** The webhooks of all topics that the caller may manage. */

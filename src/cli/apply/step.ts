@@ -11,6 +11,7 @@ import { outColors } from '../process/output.ts'
 import { printable } from '../process/text.ts'
 import type { DeclarationFile, EntryPath } from './file.ts'
 import type { Section } from './schema.ts'
+import type { EntryName, FileInventory } from './inventory.ts'
 
 export interface FieldChange {
   readonly field: string
@@ -18,17 +19,16 @@ export interface FieldChange {
   readonly to?: unknown
 }
 
-export interface PlannedStep {
+export interface PlannedStep extends EntryName {
   readonly action: 'create' | 'change' | 'delete'
-  readonly kind: 'topic' | 'group' | 'webhook' | 'schedule' | 'issuer' | 'api-key'
-  readonly topic?: string
-  readonly name: string
   /** The id of an API key. */
   readonly id?: string
   readonly changes?: readonly FieldChange[]
   /** What the step destroys, in sentences. A step that has this field needs --yes. */
   readonly losses?: readonly string[]
   readonly path: EntryPath
+  /** Has a broker look for the faults that only it can find. It changes nothing. */
+  readonly check?: (cluster: ClusterClient) => Promise<unknown>
   /** Resolves with the body of the response. */
   readonly run: (cluster: ClusterClient) => Promise<unknown>
 }
@@ -45,6 +45,7 @@ export interface Planning extends PlanOptions {
   readonly cluster: ClusterClient
   readonly caller: Schemas['Caller']
   readonly file: DeclarationFile
+  readonly inventory: FileInventory
   readonly notes: string[]
 }
 
@@ -74,19 +75,21 @@ export function fieldChanges(before: object, after: object, prefix = ''): FieldC
   return [...new Set([...wanted.keys(), ...old.keys()])].flatMap((name) => {
     const [field, from, to] = [prefix + name, old.get(name), wanted.get(name) as unknown]
     if (isDeepStrictEqual(from, to)) return []
+    // 1e20 is a number, and a bigint once it is written with all its digits.
+    if (stringifyJson(from) === stringifyJson(to)) return []
     const inner = hasFields(from) && hasFields(to) ? fieldChanges(from ?? {}, to ?? {}, `${field}.`) : []
     return inner.length > 0 ? inner : [{ field, from, to }]
   })
 }
 
-/** The settings to send, so that `actual` has the declared values, and the defaults for all others except `kept`. */
+/** The settings to send, so that `actual` has the declared values, and the defaults for those that the file has dropped. */
 export function settingsChange<Config extends object>(
   actual: Section<unknown>,
   declared: Config | undefined,
   defaults: Section<unknown>,
-  kept: readonly string[],
+  isDropped: (name: string) => boolean,
 ): { readonly config: Config; readonly changes: FieldChange[] } {
-  const reset = Object.entries(defaults).filter(([name]) => name in actual && !kept.includes(name))
+  const reset = Object.entries(defaults).filter(([name]) => name in actual && isDropped(name))
   const differing = Object.entries({ ...Object.fromEntries(reset), ...declared }).filter(
     ([name, value]) => !isDeepStrictEqual(actual[name], value),
   )
@@ -107,7 +110,7 @@ export function stepText(step: PlannedStep): string {
     const before = step.action === 'create' ? '' : `${valueText(field, from)} → `
     return printable(`${field}: ${before}${valueText(field, to)}`)
   })
-  const losses = (step.losses ?? []).map((loss) => outColors.red(loss))
+  const losses = (step.losses ?? []).map((loss) => outColors.red(printable(loss)))
   return [outColors[color](`${sign} ${stepTitle(step)}`), ...changes, ...losses].join('\n    ')
 }
 

@@ -1,18 +1,24 @@
-// Checks the JSON Schema of a topic as a broker would, so that a bad one is found before the first change.
+// Checks the JSON Schema of a topic and its schedules' records as a broker would, so that a bad one is found before the first change.
 import { dirname, resolve } from 'node:path'
 import { stringifyJson } from 'synod-client/internal/exact-json'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { messageOf } from '../../base/errors.ts'
-import { mismatchText, verdictOn, type Validator } from '../../base/json-schema/mismatch.ts'
+import { mismatchText, verdictOn } from '../../base/json-schema/mismatch.ts'
 import { compileNewSchema } from '../../base/json-schema/validator.ts'
 import { isJsonObject, isJsonType } from '../../base/json.ts'
 import type { JsonObject } from '../../base/settings.ts'
-import { topicSettings } from '../../base/topic-settings.ts'
+import { isCompacted, type TopicConfig, topicSettings } from '../../base/topic-settings.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
 import { readNamedFile } from '../client/credentials.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredSchedule, DeclaredTopic } from './schema.ts'
-import { type Planning } from './step.ts'
+import type { Planning } from './step.ts'
+
+/** A topic as it will be after the run. */
+export interface FutureTopic {
+  readonly config: TopicConfig
+  readonly partitionCount: number
+}
 
 /** Returns the entry with its schema as a broker stores it: read from its file, if it names one, and without bigints. */
 export function withCheckedSchema(planning: Planning, entry: DeclaredTopic, path: EntryPath): DeclaredTopic {
@@ -31,9 +37,8 @@ export function withCheckedSchema(planning: Planning, entry: DeclaredTopic, path
       )
   }
   const tooLarge = topicSettings.boundsProblem({ schema })
-  const { problem = tooLarge, validator } = tooLarge ? {} : compileNewSchema(schema, onUnknown)
+  const { problem = tooLarge } = tooLarge ? {} : compileNewSchema(schema, onUnknown)
   if (problem !== undefined) file.fault(at, problem.detail, problem.hint)
-  if (validator !== undefined) checkSchedules(planning, entry, path, validator)
   return checked
 }
 
@@ -53,24 +58,35 @@ function schemaInFile({ file }: Planning, reference: string, at: EntryPath): Jso
   }
 }
 
-/** A broker checks a schedule only when it is put, so an unchanged one would go on appending values that a new schema forbids. */
-function checkSchedules(
+/** Adds a fault if a topic with these settings would refuse the record of a schedule. */
+export function checkScheduledRecord(
   { file }: Planning,
-  entry: DeclaredTopic,
-  path: EntryPath,
-  validator: Validator,
+  schedule: DeclaredSchedule,
+  at: EntryPath,
+  topic: FutureTopic,
 ): void {
-  for (const [, schedule, at] of file.entries([...path, 'schedules'], entry.schedules)) {
-    const field = (['value', 'text', 'base64'] as const).find((name) => isFieldGiven(schedule, name))
-    if (field === undefined) continue
-    const { mismatch } = verdictOn(valueIn(schedule, field), validator)
-    if (mismatch !== undefined)
-      file.fault(
-        [...at, field],
-        `The value does not match the topic's schema: ${mismatchText(mismatch)}.`,
-        mismatch.code === 'form' ? 'Give it as `value`.' : 'Correct one of the two.',
-      )
-  }
+  const { config, partitionCount } = topic
+  if (isCompacted(config) && (schedule.key ?? schedule.keyBase64) === undefined)
+    file.fault(at, 'The topic takes only records with a key.', 'Add a key.')
+  if ((schedule.partition ?? 0) >= partitionCount)
+    file.fault([...at, 'partition'], 'The topic has no such partition.', `Use at most ${partitionCount - 1}.`)
+  const field = (['value', 'text', 'base64'] as const).find((name) => isFieldGiven(schedule, name))
+  if (field === undefined) return
+  const record = valueIn(schedule, field)
+  if (record.value.length > config.maxRecordBytes)
+    file.fault(
+      [...at, field],
+      'The value is too large for the topic.',
+      'Shorten it, or raise maxRecordBytes.',
+    )
+  const { validator } = config.schema === null ? {} : compileNewSchema(config.schema, () => {})
+  const mismatch = validator && verdictOn(record, validator).mismatch
+  if (mismatch !== undefined)
+    file.fault(
+      [...at, field],
+      `The value does not match the topic's schema: ${mismatchText(mismatch)}.`,
+      mismatch.code === 'form' ? 'Give it as `value`.' : 'Correct one of the two.',
+    )
 }
 
 /** As a broker reads it: a text or bytes are JSON only if the content type says so, and then lose their byte order mark. */

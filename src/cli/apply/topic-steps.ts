@@ -1,7 +1,7 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
-import { isCompacted, TOPIC_SETTINGS } from '../../base/topic-settings.ts'
+import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
@@ -15,13 +15,14 @@ import { topicChangeLosses, topicDeletionLosses } from '../client/deletions.ts'
 import { namesText } from '../process/text.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredTopic, Section } from './schema.ts'
-import { allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
+import { allGroupsOf, allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
 import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
-import { withCheckedSchema } from './topic-schema.ts'
+import { type FutureTopic, withCheckedSchema } from './topic-schema.ts'
 import { groupSteps, scheduleSteps, webhookSteps, type TopicPlanning } from './work-steps.ts'
+import { webhookGroup } from '../../services/groups/port/name.ts'
 
 const TOPIC = '/v1/topics/{topic}'
-/** Settings that keep their values if the file omits them. Applications close topics, and the next run must not reopen those. */
+/** Settings that keep their values if the file drops them. Applications close topics, and the next run must not reopen those. */
 const KEPT = [
   'closed',
   ...Object.entries(TOPIC_SETTINGS).flatMap(([name, row]) => ('isFixed' in row ? name : [])),
@@ -40,53 +41,81 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
   })
   const hasWebhooks = entries.some(([, { webhooks }]) => webhooks !== undefined)
   const webhooks = hasWebhooks ? await allWebhooks(cluster) : []
-  const deadLetterTopics = new Set<string>()
-  const takesDeadLetters = (name: string) => {
-    deadLetterTopics.add(name)
-    const config = Object.hasOwn(topics, name) ? (topics[name]?.config ?? {}) : existing.get(name)?.config
-    return config && !isCompacted({ cleanup: config.cleanup ?? 'delete' }) && !config.schema
-  }
-  const parts = await mapConcurrently(entries, READS_AT_ONCE, async ([topic, entry, path]) => {
-    const declared = withCheckedSchema(planning, entry, path)
-    const before = existing.get(topic)
-    const factor =
-      before?.replicationFactor ??
-      declared.replicationFactor ??
-      Math.min(REPLICATION_FACTOR_DEFAULT, brokers ?? Infinity)
-    const problem = minInSyncProblem(declared.config?.minInSync ?? null, factor)
-    if (problem !== undefined) file.fault([...path, 'config', 'minInSync'], problem.detail, problem.hint)
-    if (before === undefined && factor > (brokers ?? Infinity))
-      file.fault(
-        [...path, 'replicationFactor'],
-        `The cluster has too few brokers for ${factor} replicas.`,
-        `Use at most ${brokers}, or leave it out.`,
-      )
-    const own =
-      before === undefined
-        ? [creation(topic, declared, path)]
-        : await change(planning, before, declared, path)
-    if (own.length > 0) hasRight(planning, path, 'manage', { topic })
-    const scope: TopicPlanning = {
-      ...planning,
-      topic,
-      declared,
-      path,
-      isNew: before === undefined,
-      isClosed: declared.config?.closed ?? before?.config.closed ?? false,
-      takesDeadLetters,
-    }
-    const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
-    return {
-      own,
-      work: [await groupSteps(scope), await webhookSteps(scope, hooks), await scheduleSteps(scope)].flat(),
-    }
+  const checked = entries.map(([topic, entry, path]) => {
+    const [declared, before] = [withCheckedSchema(planning, entry, path), existing.get(topic)]
+    return { topic, path, declared, before, ...topicChange(planning, topic, declared, before) }
   })
-  const extra = [...existing.values()].filter(({ name }) => !Object.hasOwn(topics, name))
-  return [
-    ...parts.flatMap(({ own }) => own),
-    ...parts.flatMap(({ work }) => work),
-    ...(planning.prune === true ? await deletions(planning, extra, deadLetterTopics) : []),
-  ]
+  const futures = new Map(checked.map(({ topic, future }) => [topic, future]))
+  const takesDeadLetters = (name: string) => {
+    const now = isFitForDeadLetters(existing.get(name))
+    // A topic whose own entry has a fault causes no second one.
+    const isFaulty = Object.hasOwn(topics, name) && !futures.has(name)
+    return { now, later: isFaulty || (isFitForDeadLetters(futures.get(name)) ?? now) }
+  }
+  const parts = await mapConcurrently(
+    checked,
+    READS_AT_ONCE,
+    async ({ topic, path, declared, before, settings, future }) => {
+      const factor =
+        before?.replicationFactor ??
+        declared.replicationFactor ??
+        Math.min(REPLICATION_FACTOR_DEFAULT, brokers ?? Infinity)
+      const problem = minInSyncProblem(declared.config?.minInSync ?? null, factor)
+      if (problem !== undefined) file.fault([...path, 'config', 'minInSync'], problem.detail, problem.hint)
+      if (before === undefined && factor > (brokers ?? Infinity))
+        file.fault(
+          [...path, 'replicationFactor'],
+          `The cluster has too few brokers for ${factor} replicas.`,
+          `Use at most ${brokers}, or leave it out.`,
+        )
+      const own =
+        before === undefined
+          ? [creation(topic, declared, path)]
+          : await change(planning, before, declared, settings, path)
+      if (own.length > 0) hasRight(planning, path, 'manage', { topic })
+      const scope: TopicPlanning = {
+        ...planning,
+        topic,
+        declared,
+        path,
+        isNew: before === undefined,
+        future,
+        hasNewSchema: 'schema' in settings.config,
+        takesDeadLetters,
+      }
+      const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
+      return {
+        own,
+        work: [await groupSteps(scope), await webhookSteps(scope, hooks), await scheduleSteps(scope)].flat(),
+      }
+    },
+  )
+  const steps = [...parts.flatMap(({ own }) => own), ...parts.flatMap(({ work }) => work)]
+  return planning.prune === true
+    ? [...steps, ...(await deletions(planning, topics, [...existing.values()], steps))]
+    : steps
+}
+
+function topicChange(
+  { inventory }: Planning,
+  name: string,
+  declared: DeclaredTopic,
+  before: Schemas['TopicSummary'] | undefined,
+) {
+  const isDropped = inventory.declare({ kind: 'topic', name }, Object.keys(declared.config ?? {}))
+  const actual = before?.config ?? TOPIC_DEFAULTS
+  const settings = settingsChange(
+    actual,
+    declared.config,
+    TOPIC_DEFAULTS,
+    (each) => isDropped(each) && !KEPT.includes(each),
+  )
+  const partitionCount = declared.partitions ?? before?.partitionCount ?? 1
+  return { settings, future: { config: { ...actual, ...settings.config } as TopicConfig, partitionCount } }
+}
+
+function isFitForDeadLetters(topic: FutureTopic | Schemas['TopicSummary'] | undefined): boolean | undefined {
+  return topic && !isCompacted(topic.config) && !topic.config.schema
 }
 
 /** Only a caller with `observe` can count the brokers. */
@@ -103,6 +132,7 @@ function creation(topic: string, declared: DeclaredTopic, path: EntryPath): Plan
     name: topic,
     path,
     changes: fieldChanges({}, body),
+    check: ({ api }) => api.POST(`${TOPIC}/check`, { params: { path: { topic } }, body }),
     run: ({ api }) => dataOf(api.PUT(TOPIC, { params: { path: { topic } }, headers: ONLY_NEW, body })),
   }
 }
@@ -111,11 +141,11 @@ async function change(
   { cluster, file }: Planning,
   before: Schemas['TopicSummary'],
   declared: DeclaredTopic,
+  { config, changes }: ReturnType<typeof topicChange>['settings'],
   path: EntryPath,
 ): Promise<PlannedStep[]> {
   const { name: topic, partitionCount } = before
   const { partitions = partitionCount, replicationFactor } = declared
-  const { config, changes } = settingsChange(before.config, declared.config, TOPIC_DEFAULTS, KEPT)
   const problem = fixedTopicProblem(
     { ...before, partitions: partitionCount },
     { partitions, replicationFactor, config },
@@ -137,17 +167,51 @@ async function change(
       path,
       changes: [...growth, ...changes],
       ...(losses.length > 0 && { losses }),
+      check: ({ api }) => api.POST(`${TOPIC}/check`, { params: { path: { topic } }, body }),
       run: ({ api }) => dataOf(api.PATCH(TOPIC, { params: { path: { topic } }, body })),
     },
   ]
 }
 
-function deletions(
-  { cluster, caller, notes }: Planning,
-  extra: readonly Schemas['TopicSummary'][],
-  deadLetterTopics: ReadonlySet<string>,
+/** The dead-letter topics of the groups and webhooks that these topics will have after the steps, as far as the caller may see them. */
+async function deadLetterTopics(
+  { cluster, caller }: Planning,
+  topics: readonly string[],
+  steps: readonly PlannedStep[],
+) {
+  const targets = new Map<string, unknown>()
+  await mapConcurrently(topics, READS_AT_ONCE, async (topic) => {
+    if (!permits(caller.grants, 'copy-groups', { topic })) return
+    for (const { name, config } of await allGroupsOf(cluster, topic))
+      targets.set(`${topic}/${name}`, config?.deadLetterTopic)
+  })
+  for (const { action, kind, topic, name, changes } of steps) {
+    if (kind !== 'group' && kind !== 'webhook') continue
+    const changed = changes?.find(({ field }) => field === 'config.deadLetterTopic')
+    if (changed !== undefined || action === 'delete')
+      targets.set(`${topic}/${kind === 'webhook' ? webhookGroup(name) : name}`, changed?.to)
+  }
+  return new Set(targets.values())
+}
+
+async function deletions(
+  planning: Planning,
+  declared: Section<DeclaredTopic>,
+  existing: readonly Schemas['TopicSummary'][],
+  steps: readonly PlannedStep[],
 ): Promise<PlannedStep[]> {
-  let rest = extra.filter(({ name }) => permits(caller.grants, 'manage', { topic: name }))
+  const { cluster, inventory, notes } = planning
+  const extra = existing.filter(({ name }) => !Object.hasOwn(declared, name))
+  let rest = extra.filter(({ name }) => {
+    const entry = { kind: 'topic', name } as const
+    // A topic that is kept below stays in the inventory, so that a later run can prune it.
+    return inventory.ownsAlone(entry) || inventory.giveUp(entry)
+  })
+  const foreign = extra.filter((topic) => !rest.includes(topic)).map(({ name }) => name)
+  if (foreign.length > 0)
+    notes.push(
+      `--prune keeps topics that this file has never declared, or that another one declares: ${namesText(foreign)}.`,
+    )
   const keep = (reason: string, isKept: (topic: Schemas['TopicSummary']) => boolean): void => {
     const names = rest.filter(isKept).map(({ name }) => name)
     if (names.length > 0) notes.push(`--prune keeps ${reason}: ${namesText(names)}.`)
@@ -155,7 +219,10 @@ function deletions(
   }
   keep('topics that begin with _, as those of Kafka’s tools do', ({ name }) => name.startsWith('_'))
   keep('topics that are being restored', ({ config }) => config.origin !== null)
-  keep('the dead-letter topics that the file names', ({ name }) => deadLetterTopics.has(name))
+  if (rest.length === 0) return []
+  const surviving = existing.filter((topic) => !rest.includes(topic)).map(({ name }) => name)
+  const used = await deadLetterTopics(planning, surviving, steps)
+  keep('topics that get the dead letters of a group', ({ name }) => used.has(name))
   return mapConcurrently(rest, READS_AT_ONCE, async ({ name: topic }): Promise<PlannedStep> => ({
     action: 'delete',
     kind: 'topic',

@@ -17,7 +17,7 @@ import { nextTurn } from '../../services/schedules/port/cron.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { unfinishedText } from '../client/deletions.ts'
 import type { EntryPath } from './file.ts'
-import type { DeclaredSchedule, DeclaredTopic, Section } from './schema.ts'
+import type { DeclaredSchedule, DeclaredTopic } from './schema.ts'
 import {
   existingGroups,
   existingSchedules,
@@ -27,17 +27,26 @@ import {
   withSettings,
   type ExistingGroup,
 } from './state.ts'
-import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
+import {
+  fieldChanges,
+  hasRight,
+  ONLY_NEW,
+  settingsChange,
+  type FieldChange,
+  type PlannedStep,
+  type Planning,
+} from './step.ts'
+import { checkScheduledRecord, type FutureTopic } from './topic-schema.ts'
 
 export interface TopicPlanning extends Planning {
   readonly topic: string
   readonly declared: DeclaredTopic
   readonly path: EntryPath
   readonly isNew: boolean
-  /** Whether the topic will be closed. */
-  readonly isClosed: boolean
-  /** Whether a topic will be fit for dead letters. Undefined if there will be no such topic. */
-  readonly takesDeadLetters: (topic: string) => boolean | undefined
+  readonly future: FutureTopic
+  readonly hasNewSchema: boolean
+  /** Whether a topic is fit for dead letters, before and after the run. Undefined if there is no such topic. */
+  readonly takesDeadLetters: (topic: string) => Record<'now' | 'later', boolean | undefined>
 }
 
 const GROUP = '/v1/topics/{topic}/groups/{group}'
@@ -58,7 +67,10 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
     const mode = before?.mode ?? spec.mode ?? 'ordered'
     const { config, changes } = groupChange(
       planning,
-      path,
+      {
+        path,
+        isDropped: planning.inventory.declare({ kind: 'group', topic, name }, Object.keys(spec.config ?? {})),
+      },
       { mode, ...spec },
       before,
       defaultGroupConfig(mode),
@@ -85,7 +97,7 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
   })
   if (!isPruned(planning, declared.groups) || !hasRight(planning, section, 'send-out', { topic }))
     return steps
-  for (const name of extraNames(await existingGroups(cluster, topic), declared.groups))
+  for (const name of prunedNames(planning, 'group', await existingGroups(cluster, topic)))
     steps.push({
       action: 'delete',
       kind: 'group',
@@ -101,7 +113,7 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
 /** Checks the group of a worker or a webhook as a broker would, and returns the settings that must change. */
 function groupChange(
   planning: TopicPlanning,
-  path: EntryPath,
+  { path, isDropped }: { path: EntryPath; isDropped: (setting: string) => boolean },
   spec: ExistingGroup,
   before: ExistingGroup | undefined,
   defaults: GroupConfig,
@@ -119,15 +131,18 @@ function groupChange(
         'Restore that value, or use another name.',
       )
   const actual = { ...defaults, ...before?.config }
-  const change = settingsChange(actual, spec.config, defaults, ['order'])
+  const change = settingsChange(actual, spec.config, defaults, (name) => name !== 'order' && isDropped(name))
   const problem = groupConfigProblem(spec.mode, { ...actual, ...change.config }, before && actual)
   if (problem !== undefined) file.fault([...path, 'config', problem.field], problem.detail, problem.hint)
   const target = spec.config?.deadLetterTopic
   if (typeof target !== 'string') return change
-  const [at, isFit] = [[...path, 'config', 'deadLetterTopic'], planning.takesDeadLetters(target)]
+  const [at, { now: wasFit, later: isFit }] = [
+    [...path, 'config', 'deadLetterTopic'],
+    planning.takesDeadLetters(target),
+  ]
   const isChanged = change.config.deadLetterTopic !== undefined
   if (isFit === undefined && isChanged) file.fault(at, `There is no topic ${target}.`, 'Add it below topics.')
-  else if (isFit === false || target === topic)
+  else if ((isFit === false && (isChanged || wasFit !== false)) || target === topic)
     file.fault(
       at,
       `${target} cannot take these dead letters.`,
@@ -149,9 +164,11 @@ export async function webhookSteps(
   const steps = file.entries(section, declared.webhooks).flatMap(([name, spec, path]): PlannedStep[] => {
     const before = existing.has(name) ? withSettings(existing.get(name)!) : undefined
     const mode = 'queue'
+    const fields = [...Object.keys(spec.config ?? {}), ...(spec.headers === undefined ? [] : ['headers'])]
+    const isDropped = planning.inventory.declare({ kind: 'webhook', topic, name }, fields)
     const { config, changes } = groupChange(
       planning,
-      path,
+      { path, isDropped },
       { ...spec, mode },
       before && { ...before, mode },
       WEBHOOK_DEFAULTS,
@@ -163,23 +180,14 @@ export async function webhookSteps(
         'url is invalid.',
         'Use https:// or http://, without a user or a password.',
       )
-    const headerNames = Object.keys(spec.headers ?? {}).sort()
-    // The path of a URL is often a secret, so the difference shows only what the file has in plain text.
-    const receiver = [
-      ...(url === before?.url
-        ? []
-        : [{ field: 'url', from: before && `${new URL(before.url).origin}/…`, to: spec.url }]),
-      ...fieldChanges({ headers: before?.headerNames.toSorted() ?? [] }, { headers: headerNames }),
-    ]
-    const hasSecrets = headerNames.length > 0 || spec.secret !== undefined
-    if (hasSecrets && before !== undefined && planning.resendSecrets === true)
-      receiver.push({ field: 'secrets', from: '(hidden)', to: '(from the environment)' })
+    const ownsHeaders = spec.headers !== undefined || isDropped('headers')
+    const receiver = receiverChanges(planning, spec, before, { url, ownsHeaders })
     if (before?.problem !== undefined)
       notes.push(`The webhook ${topic}/${name} is stopped. ${before.problem}`)
     const action = before === undefined ? 'create' : 'change'
     const step = { action, kind: 'webhook', topic, name, path, changes: [...receiver, ...changes] } as const
     if (receiver.length === 0) {
-      if (hasSecrets)
+      if (hasSecrets(spec))
         notes.push(
           'The headers and secrets of webhooks cannot be compared. To send new values, add --resend-secrets.',
         )
@@ -193,9 +201,11 @@ export async function webhookSteps(
       const { secret } = await dataOf(api.PUT(WEBHOOK, request))
       return spec.secret === undefined ? { secret } : {}
     }
-    return [{ ...step, run }]
+    const check: PlannedStep['run'] = ({ api }) =>
+      api.POST('/v1/topics/{topic}/check-webhook', { params: { path: { topic } }, body })
+    return [{ ...step, check, run }]
   })
-  for (const name of isPruned(planning, declared.webhooks) ? extraNames(existing, declared.webhooks) : [])
+  for (const name of isPruned(planning, declared.webhooks) ? prunedNames(planning, 'webhook', existing) : [])
     steps.push({
       action: 'delete',
       kind: 'webhook',
@@ -206,6 +216,29 @@ export async function webhookSteps(
       run: ({ api }) => api.DELETE(WEBHOOK, { params: { path: { topic, webhook: name } } }),
     })
   return steps
+}
+
+function hasSecrets({ headers = {}, secret }: Schemas['WebhookSpec']): boolean {
+  return Object.keys(headers).length > 0 || secret !== undefined
+}
+
+/** The changes that replace the webhook itself, and not only the settings of its group. */
+function receiverChanges(
+  { resendSecrets }: Planning,
+  spec: Schemas['WebhookSpec'],
+  before: Schemas['Webhook'] | undefined,
+  { url, ownsHeaders }: { url: string; ownsHeaders: boolean },
+): FieldChange[] {
+  // The path of a URL is often a secret, so the difference shows only what the file has in plain text.
+  const changes: FieldChange[] =
+    url === before?.url
+      ? []
+      : [{ field: 'url', from: before && `${new URL(before.url).origin}/…`, to: spec.url }]
+  if (hasSecrets(spec) && before !== undefined && resendSecrets === true)
+    changes.push({ field: 'secrets', from: '(hidden)', to: '(from the environment)' })
+  if (changes.length === 0 && !ownsHeaders) return []
+  const headers = Object.keys(spec.headers ?? {}).sort()
+  return [...changes, ...fieldChanges({ headers: before?.headerNames.toSorted() ?? [] }, { headers })]
 }
 
 function secretsOf({ file }: Planning, path: EntryPath, spec: Schemas['WebhookSpec']) {
@@ -233,15 +266,19 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
   const paramsOf = (schedule: string) => ({ path: { topic, schedule } })
   const steps = entries.flatMap(([name, spec, path]): PlannedStep[] => {
     const [before, wanted] = [existing.get(name), asStored(spec, existing.get(name))]
+    planning.inventory.declare({ kind: 'schedule', topic, name })
+    const changes = before === undefined ? fieldChanges({}, spec) : fieldChanges(before, wanted)
+    // A broker checks a schedule only when it is put, so an unchanged one would go on appending values that a new schema forbids.
+    if (changes.length > 0 || planning.hasNewSchema)
+      checkScheduledRecord(planning, spec, path, planning.future)
+    if (changes.length === 0) return []
     const turn = file.attempt([...path, 'cron'], () => nextTurn(wanted, Date.now()) ?? 'never')
     if (turn === 'never')
       file.fault([...path, 'cron'], 'cron matches no day.', 'Check that the month has that day.')
     const valueCount = ['value', 'text', 'base64'].filter((field) => field in spec).length
     if (valueCount > 1 || (valueCount === 0 && (spec.key ?? spec.keyBase64) === undefined))
       file.fault(path, `${name} needs one record.`, 'Give it one of value, text and base64.')
-    const changes = before === undefined ? fieldChanges({}, spec) : fieldChanges(before, wanted)
-    if (changes.length === 0) return []
-    if (planning.isClosed)
+    if (planning.future.config.closed)
       file.fault(path, 'A closed topic takes no schedule.', 'Remove it, or set closed: false.')
     const headers = { 'idempotency-key': randomUUID(), ...(before === undefined && ONLY_NEW) }
     const request = { params: paramsOf(name), headers, body: {}, bodySerializer: () => stringifyJson(spec) }
@@ -259,7 +296,7 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
     ]
   })
   if (isPruned(planning, declared.schedules))
-    for (const name of extraNames(await existingSchedules(cluster, topic), declared.schedules))
+    for (const name of prunedNames(planning, 'schedule', await existingSchedules(cluster, topic)))
       steps.push({
         action: 'delete',
         kind: 'schedule',
@@ -305,6 +342,12 @@ function isPruned({ prune, isNew, caller, topic }: TopicPlanning, section: objec
   return prune === true && !isNew && section !== undefined && permits(caller.grants, 'manage', { topic })
 }
 
-function extraNames(existing: ReadonlyMap<string, unknown>, declared: Section<unknown> = {}): string[] {
-  return [...existing.keys()].filter((name) => !Object.hasOwn(declared, name))
+function prunedNames(
+  { declared, inventory, topic }: TopicPlanning,
+  kind: 'group' | 'webhook' | 'schedule',
+  existing: ReadonlyMap<string, unknown>,
+): string[] {
+  return [...existing.keys()].filter(
+    (name) => !Object.hasOwn(declared[`${kind}s`]!, name) && inventory.giveUp({ kind, topic, name }),
+  )
 }

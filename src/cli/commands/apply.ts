@@ -39,7 +39,7 @@ export function addApply(program: Command, output: Output): void {
   )
     .option('-f, --file <file>', 'the file, in YAML or JSON', 'synod.yaml')
     .option('--dry-run', 'show the difference, and change nothing')
-    .option('--prune', 'also delete what the sections of the file do not list')
+    .option('--prune', 'also delete what this file has declared before, and no longer lists')
     .option('--yes', 'confirm deletions, and settings that delete records')
     .option('--resend-secrets', 'send the headers and secrets of existing webhooks again')
     .option('--no-show-secrets', 'print no secret, and so create no API key')

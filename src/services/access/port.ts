@@ -74,6 +74,8 @@ export interface Access extends Owners {
   issuers(): readonly Issuer[]
   /** Undefined unless this is an issuer of JWTs. */
   keyStatus(issuerName: string): KeyStatus | undefined
+  /** Checks the keys of an issuer, and resolves with the spec that `putIssuer` would store. Error: 'invalid-config'. */
+  checkIssuer(name: string, spec: IssuerSpec): Promise<IssuerSpec>
   /** Errors: 'invalid-config', 'etag-mismatch'. */
   putIssuer(
     name: string,

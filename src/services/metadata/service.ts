@@ -24,6 +24,7 @@ import { LeadershipReports } from './placement/leadership-reports.ts'
 import type { ArchiveAdmin } from './port/archive.ts'
 import type { OperationsPort } from './port/operation.ts'
 import type { Topics } from './port/topics.ts'
+import type { Inventories } from './port/inventory.ts'
 import { partitionReset } from './partition-reset.ts'
 import { TopicDirectory } from './topics.ts'
 
@@ -92,6 +93,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
           describe: () => checks.describe(),
           setDeletionsPaused: checks.setDeletionsPaused.bind(checks),
         } satisfies ArchiveAdmin,
+        inventories: inventoriesOf(node.metadata, controller),
         operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },
@@ -105,5 +107,18 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
         balancer.stop()
       },
     } satisfies RunningService
+  }
+}
+
+function inventoriesOf(metadata: Metadata, controller: ControllerCalls): Inventories {
+  return {
+    list: () => [...metadata.inventories.values()],
+    async put(topic, inventory, by) {
+      await controller.change(
+        topic === undefined
+          ? { kind: 'putAccessInventory', inventory, by }
+          : { kind: 'putTopicInventory', name: topic.name, topicId: topic.id, inventory, by },
+      )
+    },
   }
 }

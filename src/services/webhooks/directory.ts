@@ -45,9 +45,8 @@ export class WebhookDirectory implements Webhooks {
     return this.#infoOf(this.#find(ref))
   }
 
-  async check(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<void> {
-    const { controller, destinations } = this.#parts
-    await destinations.addressesOf(new URL(spec.url), spec.owner.group).catch((error: unknown) => {
+  async checkUrl(url: string, owner: Owner): Promise<void> {
+    await this.#parts.destinations.addressesOf(new URL(url), owner.group).catch((error: unknown) => {
       // A name that does not resolve yet is no error, because each connection is checked again.
       if (!(error instanceof ForbiddenDestination)) return
       throw invalidField(
@@ -55,7 +54,11 @@ export class WebhookDirectory implements Webhooks {
         'Use a public HTTPS URL. A receiver in your own network needs its address in webhooks.allow at every broker, and a port that no broker uses there.',
       )
     })
-    await controller.commit({ kind: 'dryRun', request: this.#putRequest(ref, spec, by) })
+  }
+
+  async check(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<void> {
+    await this.checkUrl(spec.url, spec.owner)
+    await this.#parts.controller.commit({ kind: 'dryRun', request: this.#putRequest(ref, spec, by) })
   }
 
   async put(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<string | undefined> {

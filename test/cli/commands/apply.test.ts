@@ -172,10 +172,13 @@ apiKeys:
     assert.match(out, /config.schema.type: object/)
     assert.match(err, /synod.yaml:1:30: 'requird' is not a keyword.* Did you mean 'required'/)
     assert.deepEqual(await faultsOf('topics:\n  a:\n  a:\n'), ['3:3: Map keys must be unique.'])
-    assert.deepEqual(await faultsOf('topics:\n  orders:\napiKeys:', { SYNOD_API_KEY: shopKey }), [
-      '2:3: This needs manage:orders, which shop does not have.',
-      '3:1: This needs admin, which shop does not have.',
-    ])
+    assert.deepEqual(
+      await faultsOf('topics:\n  orders: { partitions: 4 }\napiKeys:', { SYNOD_API_KEY: shopKey }),
+      [
+        '2:3: This needs manage:orders, which shop does not have.',
+        '3:1: This needs admin, which shop does not have.',
+      ],
+    )
     await api.get('/v1/topics/fresh').expect(404)
   })
 
@@ -203,13 +206,32 @@ apiKeys:
     assert.deepEqual(await titlesOf(text, '--yes'), ['create topic fresh', 'change topic failed'])
   })
 
+  await t.test('the faults that only a broker can find come before the first change too', async () => {
+    const text = `topics:
+  fresher:
+    config: { cleanup: compact }
+    webhooks:
+      inside: { url: 'http://10.0.0.1/' }
+      host: { url: 'https://a.invalid', headers: { Host: '\${SHOP_TOKEN}' } }
+    schedules:
+      keyless: { cron: '@daily', value: 1 }
+  archived: { config: { archive: true } }
+  failed: { config: { leaderDomains: nowhere } }
+issuers:
+  gone: { kind: jwt, issuer: 'https://127.0.0.1:9', audience: [synod], rules: [] }`
+    const lines = (await faultsOf(text)).map((fault) => parseInt(fault!))
+    assert.deepEqual(lines, [5, 6, 8, 9, 10, 12])
+    await api.get('/v1/topics/fresher').expect(404)
+  })
+
   await t.test(
-    'a step that a broker rejects has its place, and the steps before it are reported',
+    'a step that fails nevertheless has its place, and the steps before it are reported',
     async () => {
-      const text = 'topics:\n  late:\n    webhooks:\n      inside: { url: "http://10.0.0.1/" }'
+      const text = 'topics:\n  late:\n    groups:\n      ahead: { from: "99" }'
       const { code, out, err } = await apply(text, '--json')
       assert.deepEqual([code, JSON.parse(out).applied, JSON.parse(out).steps.length], [1, false, 1])
-      assert.match(err, /synod.yaml:4:7: Could not create webhook late\/inside/)
+      assert.match(err, /synod.yaml:4:7: Could not create group late\/ahead/)
+      assert.deepEqual(await titlesOf('topics:\n  late:'), [])
     },
   )
 

@@ -96,6 +96,9 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
 const LEFT_OUT = [
   // These store nothing.
   ...['createToken', 'createTicket', 'login', 'logout', 'testWebhook', 'killBroker'],
+  ...['checkTopic', 'checkWebhook', 'checkIssuer'],
+  // Each of these is a single command of the metadata.
+  ...['saveTopicInventory', 'saveAccessInventory'],
   // These take one step, which needs other brokers, a member, a Kafka producer or a stopped partition.
   ...['moveLeader', 'moveReplicas', 'drainBroker', 'undrainBroker', 'removeBroker', 'rebalance'],
   ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction', 'resetPartition'],

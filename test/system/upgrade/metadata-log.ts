@@ -136,6 +136,13 @@ export const SAMPLE_LOG = [
   { kind: 'skipLostIds', count: 100 },
   { kind: 'nameLeaders', leaders: [{ group: 1, broker: 2 }], atMs: 11 },
   createTopic({ name: 'gone', config: { archive: true } }),
+  {
+    kind: 'putTopicInventory',
+    name: 'gone',
+    topicId: 'gone',
+    inventory: { name: 'synod', paths: ['topic/gone'] },
+  },
+  { kind: 'putAccessInventory', inventory: { name: 'synod', paths: ['issuer/corp'] } },
   { kind: 'deleteTopic', name: 'gone', topicId: 'gone' },
   { kind: 'setDeletionsPaused', arePaused: true },
   { kind: 'forgetArchive', topicId: 'gone' },

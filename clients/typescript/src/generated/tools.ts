@@ -432,6 +432,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/issuers/{issuer}/check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check an issuer and the source of its keys
+         * @description Changes nothing. Needs `admin`.
+         */
+        post: operations["checkIssuer"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/.well-known/oauth-protected-resource": {
         parameters: {
             query?: never;
@@ -446,6 +466,90 @@ export interface paths {
         get: operations["getProtectedResource"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/inventories": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List what the files of `synod apply` have declared
+         * @description For the topics that the caller may manage, and for an administrator also the API keys and issuers. Needs credentials, but no particular grant.
+         */
+        get: operations["listInventories"];
+        put?: never;
+        /**
+         * Store which API keys and issuers a file declares
+         * @description Replaces the inventory with this name. One without paths is deleted. Needs `admin`.
+         */
+        post: operations["saveAccessInventory"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/inventories": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Store what a file declares for a topic
+         * @description Replaces the inventory with this name. One without paths is deleted. Needs `manage:{topic}`.
+         */
+        post: operations["saveTopicInventory"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check whether a topic could get these settings
+         * @description Changes nothing. The topic need not exist yet. Needs `manage:{topic}`.
+         */
+        post: operations["checkTopic"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/check-webhook": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check the URL and the headers of a webhook
+         * @description Changes nothing. The topic need not exist yet. Needs `read:{topic}` and `manage:{topic}`.
+         */
+        post: operations["checkWebhook"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1539,6 +1643,77 @@ export interface components {
             /** @description The API keys. */
             items: components["schemas"]["ApiKeyCopy"][];
         };
+        IssuerSpec: {
+            kind: components["schemas"]["IssuerKind"];
+            /** @description The `iss` claim of its JWTs. Required for `jwt`. */
+            issuer?: string;
+            /** @description A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`. */
+            audience?: unknown;
+            /** @description The claim to use instead of `aud`. */
+            audienceClaim?: string;
+            /** @description The claim that names the caller. Default: `sub`. */
+            subjectClaim?: string;
+            /** @description The accepted algorithms. Default: all. */
+            algorithms?: components["schemas"]["JwtAlgorithm"][];
+            jwks?: components["schemas"]["JsonWebKeySet"];
+            /** @description Where to fetch the keys. Default: OpenID discovery at `issuer`. */
+            jwksUrl?: string;
+            /** @description The certificate of a private CA for fetching the keys, in PEM. */
+            ca?: string;
+            login?: components["schemas"]["IssuerLogin"];
+            /** @description All matching rules add their grants. */
+            rules: components["schemas"]["IssuerRule"][];
+            /** @description Subjects whose credentials are rejected. */
+            blocked?: string[];
+            /**
+             * Format: date-time
+             * @description Credentials that were issued earlier are rejected.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            issuedAfter?: string;
+        };
+        /**
+         * @description Whether callers show JWTs or client certificates.
+         * @enum {string}
+         */
+        IssuerKind: "jwt" | "certificate";
+        /** @enum {string} */
+        JwtAlgorithm: "ES256" | "ES384" | "ES512" | "EdDSA" | "Ed25519" | "RS256" | "RS384" | "RS512" | "PS256" | "PS384" | "PS512";
+        /** @description The public keys. Brokers then fetch nothing. */
+        JsonWebKeySet: {
+            /** @description JSON Web Keys (RFC 7517). */
+            keys: {
+                [key: string]: unknown;
+            }[];
+        };
+        /** @description Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings. */
+        IssuerLogin: {
+            /** @description The id of a public client, which has no secret. */
+            clientId: string;
+            /** @description The scopes to ask for, separated by spaces. Default: `openid`. */
+            scope?: string;
+            /** @description Further parameters of the authorization request, such as `audience` or `resource`. */
+            parameters?: {
+                [key: string]: string;
+            };
+            /** @description Logs in with the ID token instead of the access token. */
+            useIdToken?: boolean;
+            /** @description Default: from OpenID discovery at `issuer`. */
+            authorizationUrl?: string;
+            /** @description Default: from OpenID discovery at `issuer`. */
+            tokenUrl?: string;
+        };
+        IssuerRule: {
+            /** @description The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`. */
+            claim: string;
+            /** @description The exact text, number or boolean, or a prefix followed by `*`. Default: any value. */
+            value?: unknown;
+            /** @description What a matching caller may do. `{sub}` stands for its subject. */
+            grants?: string[];
+            /** @description The claim lists grants, and each counts if these cover it. */
+            within?: string[];
+            limits?: components["schemas"]["Limits"];
+        };
         ProtectedResource: {
             /** @description The URL of this broker. */
             resource: string;
@@ -1546,6 +1721,171 @@ export interface components {
             authorization_servers?: string[];
             /** @description Always `header`. */
             bearer_methods_supported: string[];
+        };
+        InventoryList: {
+            items: components["schemas"]["ScopedInventories"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        ScopedInventories: {
+            /** @description Empty for the API keys and issuers. */
+            topic: string;
+            /** @description One for each file. */
+            inventories: components["schemas"]["Inventory"][];
+        };
+        Inventory: {
+            /** @description Tells the files of a cluster apart. */
+            name: string;
+            /** @description The entries and fields that the file has declared. */
+            paths: string[];
+        };
+        TopicSpec: {
+            /**
+             * Format: int64
+             * @description The number of partitions. Default: 1.
+             */
+            partitions?: number;
+            /**
+             * Format: int64
+             * @description Replicas per partition. Default: 3, or all brokers if there are fewer.
+             */
+            replicationFactor?: number;
+            config?: components["schemas"]["TopicConfigChange"];
+        };
+        /** @description Omitted settings keep their values, or get their defaults in a new topic. */
+        TopicConfigChange: {
+            /**
+             * Format: int64
+             * @description The age at which records are trimmed. null: no limit.
+             */
+            retentionMs?: number | null;
+            /**
+             * @description Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+             * @enum {string}
+             */
+            retentionFrom?: "append" | "timestamp";
+            /**
+             * Format: int64
+             * @description The size of a partition at which its oldest records are trimmed. null: no limit.
+             */
+            retentionBytes?: number | null;
+            /** @description Moves old records to the archive, as Parquet files. retentionMs and retentionBytes then cover the whole history. */
+            archive?: boolean;
+            /**
+             * Format: int64
+             * @description The age at which archived records leave the brokers’ disks. null: one day, or retentionMs if that is shorter.
+             */
+            localRetentionMs?: number | null;
+            /**
+             * Format: int64
+             * @description The size of a partition on a broker’s disk at which its oldest archived records leave it. null: retentionBytes.
+             */
+            localRetentionBytes?: number | null;
+            /**
+             * Format: int64
+             * @description The longest time that a record waits to be archived.
+             */
+            archiveWithinMs?: number;
+            /**
+             * @description `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
+             * @enum {string}
+             */
+            cleanup?: "delete" | "none" | "compact" | "compact-delete";
+            /**
+             * Format: int64
+             * @description Compaction keeps all records that are younger than this.
+             */
+            compactAfterMs?: number;
+            /**
+             * Format: int64
+             * @description The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
+             */
+            compactWithinMs?: number | null;
+            /**
+             * Format: int64
+             * @description How long compaction keeps a tombstone at least, so that readers learn of it.
+             */
+            tombstoneMs?: number;
+            /**
+             * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
+             * @enum {string}
+             */
+            onFull?: "trim" | "reject";
+            /**
+             * Format: int64
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
+             */
+            maxRecordBytes?: number;
+            /** @description A JSON Schema that the value of each new record must match. null: any value. */
+            schema?: {
+                [key: string]: unknown;
+            } | null;
+            /**
+             * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+             * @enum {string}
+             */
+            compression?: "producer" | "gzip" | "none";
+            /**
+             * Format: int64
+             * @description MaxLag: the longest delay at which a replica still counts as in sync.
+             */
+            maxLagMs?: number;
+            /**
+             * Format: int64
+             * @description The most log entries that an in-sync replica may lack.
+             */
+            maxLagSlots?: number;
+            /**
+             * Format: int64
+             * @description How many replicas must be in sync to accept a record. null: a majority of the replicas.
+             */
+            minInSync?: number | null;
+            /** @description The failure domains in which the leaders should be, best first, with commas in between. null: any. */
+            leaderDomains?: string | null;
+            /**
+             * Format: int64
+             * @description How long an idempotency key is remembered. Cannot be changed once the topic exists.
+             */
+            dedupWindowMs?: number;
+            /**
+             * Format: int64
+             * @description How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
+             */
+            dedupWindowCount?: number;
+            /**
+             * @description The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+             * @enum {string}
+             */
+            partitioner?: "crc32" | "murmur2";
+            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
+            keyIndex?: boolean;
+            /**
+             * @description With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+             * @enum {string}
+             */
+            keyPlacement?: "checked" | "free";
+            /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
+            kafkaSettings?: string | null;
+            /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
+            transactions?: boolean;
+            /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
+            origin?: string | null;
+            /** @description A closed topic takes no more records, and its readers end after the last one. */
+            closed?: boolean;
+        };
+        WebhookSpec: {
+            /** @description Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`. */
+            url: string;
+            /** @description Sent with every request, such as `Authorization`. Their values are never returned. Default: none. */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description Default: a random one, or the one that the webhook has. */
+            secret?: string;
+            /** @description Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read. */
+            from?: string;
+            selection?: components["schemas"]["Selection"];
+            config?: components["schemas"]["GroupConfigChange"];
         };
     };
     responses: {
@@ -1588,12 +1928,12 @@ export interface components {
         "topic-path": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
+        /** @description The `nextPageToken` of the previous page. */
+        "pageToken-query": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
-        /** @description The `nextPageToken` of the previous page. */
-        "pageToken-query": string;
     };
     requestBodies: never;
     headers: {
@@ -2293,6 +2633,56 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    checkIssuer: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description Your name for the issuer. */
+                issuer: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "kind": "jwt",
+                 *       "issuer": "https://shop.example.org",
+                 *       "audience": "synod",
+                 *       "jwks": {
+                 *         "keys": [
+                 *           {
+                 *             "kty": "OKP",
+                 *             "crv": "Ed25519",
+                 *             "x": "2bax0aMmZg4kV2nmPa4dbOc2Jk4vIFwHBBUPpBIxLeQ"
+                 *           }
+                 *         ]
+                 *       },
+                 *       "rules": [
+                 *         {
+                 *           "claim": "sub",
+                 *           "grants": [
+                 *             "read:inbox.{sub}.*"
+                 *           ]
+                 *         }
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["IssuerSpec"];
+            };
+        };
+        responses: {
+            /** @description The broker has found no fault. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     getProtectedResource: {
         parameters: {
             query?: never;
@@ -2310,6 +2700,159 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ProtectedResource"];
                 };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listInventories: {
+        parameters: {
+            query?: {
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of inventories. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InventoryList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    saveAccessInventory: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "synod",
+                 *       "paths": [
+                 *         "issuer/corp"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Inventory"];
+            };
+        };
+        responses: {
+            /** @description Stored. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    saveTopicInventory: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "synod",
+                 *       "paths": [
+                 *         "group/mailer"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Inventory"];
+            };
+        };
+        responses: {
+            /** @description Stored. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    checkTopic: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "config": {
+                 *         "maxLagMs": 5000
+                 *       }
+                 *     }
+                 */
+                "application/json": components["schemas"]["TopicSpec"];
+            };
+        };
+        responses: {
+            /** @description The broker has found no fault. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    checkWebhook: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "url": "http://localhost:3000/orders"
+                 *     }
+                 */
+                "application/json": components["schemas"]["WebhookSpec"];
+            };
+        };
+        responses: {
+            /** @description The broker has found no fault. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             default: components["responses"]["Problem"];
         };

@@ -36,8 +36,8 @@ export type Route = RouteConfig & {
   readonly tags: [keyof typeof USER_TAGS | keyof typeof TOOL_TAGS]
   /** The right that the caller needs. The first path parameter is taken as the topic, and the second as the group. */
   readonly access: AccessRule
-  /** Records this operation in the audit log, even though operations with its `access` rule normally are not. */
-  readonly isAudited?: true
+  /** Whether the audit log records this operation. By default, its method and its `access` rule decide. */
+  readonly isAudited?: boolean
   /** Marks a routine POST that acts on whatever has its name. Like a PUT, it is dropped if its client has given it up. */
   readonly isReplacing?: true
   readonly summary: string

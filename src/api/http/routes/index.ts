@@ -6,6 +6,7 @@ import { jsonResponse, textResponse } from '../api/responses.ts'
 import { asyncapiDocument } from '../docs/asyncapi.ts'
 import { openapiDocument, toYaml } from '../docs/document.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
+import { APPLY_ENDPOINTS } from './apply.ts'
 import { ARCHIVE_ENDPOINTS } from './archive.ts'
 import { BROKER_ENDPOINTS } from './brokers.ts'
 import { CLUSTER_ENDPOINTS } from './cluster.ts'
@@ -77,6 +78,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...KEY_COPY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
   ...OWNER_ENDPOINTS,
+  ...APPLY_ENDPOINTS,
   endpoint({
     route: {
       method: 'get',

@@ -29,7 +29,7 @@ import { beginTerm, changeTopic, findTopic, findWholeTopic, putTopic } from '../
 import type { RequestContext } from '../server/context.ts'
 
 /** The errors of both creating and changing a topic. */
-const CHANGE_CODES = [
+export const TOPIC_CHANGE_CODES = [
   'too-many-partitions',
   'too-many-groups',
   'upgrade-unfinished',
@@ -45,7 +45,7 @@ const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('T
   description: 'Omitted settings keep their values, or get their defaults in a new topic.',
 })
 
-const topicSpecSchema = z
+export const topicSpecSchema = z
   .strictObject({
     partitions: count('The number of partitions. Default: 1.', { min: 1, max: 1_000 }).optional(),
     replicationFactor: count('Replicas per partition. Default: 3, or all brokers if there are fewer.', {
@@ -198,7 +198,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         'already-exists',
         'etag-mismatch',
         'topic-not-found',
-        ...CHANGE_CODES,
+        ...TOPIC_CHANGE_CODES,
       ],
     },
     handle: async (c) => {
@@ -260,7 +260,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         },
       },
       responses: { 200: jsonResponse('Changed.', topicSchema, etagHeaders) },
-      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'etag-mismatch', ...CHANGE_CODES],
+      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'etag-mismatch', ...TOPIC_CHANGE_CODES],
     },
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')

@@ -245,6 +245,13 @@ export class AccessService implements Access {
     return this.#jwts.keyStatus(issuerName)
   }
 
+  async checkIssuer(name: string, given: IssuerSpec): Promise<IssuerSpec> {
+    const before = this.issuers()
+      .filter((each) => each.kind === 'jwt')
+      .find((each) => each.name === name)
+    return given.kind === 'jwt' ? checkSource(given, before) : given
+  }
+
   async putIssuer(
     name: string,
     given: IssuerSpec,
@@ -252,10 +259,7 @@ export class AccessService implements Access {
     by: Author,
     onlyCreates?: boolean,
   ): ReturnType<Access['putIssuer']> {
-    const before = this.issuers()
-      .filter((each) => each.kind === 'jwt')
-      .find((each) => each.name === name)
-    const spec = given.kind === 'jwt' ? await checkSource(given, before) : given
+    const spec = await this.checkIssuer(name, given)
     const version = hash('sha256', JSON.stringify(spec), 'base64url').slice(0, 22)
     return this.#changeIssuer({
       kind: 'putIssuer',

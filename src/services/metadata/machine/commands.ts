@@ -19,6 +19,7 @@ import { REPLACEMENT_COMMANDS } from './commands/replacement-commands.ts'
 import { TERM_COMMANDS } from './commands/term-commands.ts'
 import { TOPIC_COMMANDS } from './commands/topic-commands.ts'
 import { WEBHOOK_COMMANDS } from './commands/webhook-commands.ts'
+import { INVENTORY_COMMANDS } from './commands/inventory-commands.ts'
 import { rejectWith, type CommandProblem, type MetadataApplied } from './outcomes.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { Tables } from './tables/tables.ts'
@@ -38,6 +39,7 @@ export const COMMANDS = [
   ...WEBHOOK_COMMANDS,
   ...LEADER_COMMANDS,
   ...ARCHIVE_COMMANDS,
+  ...INVENTORY_COMMANDS,
 ]
 
 /** A command, as stored in the metadata log. */

@@ -81,6 +81,10 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return this.#tables.webhooks
   }
 
+  get inventories(): Pick<Tables['inventories'], 'values'> {
+    return this.#tables.inventories
+  }
+
   /** `deleted` has the deleted topics that may still have files, by id. */
   get archive() {
     const tables = this.#tables

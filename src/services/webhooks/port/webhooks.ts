@@ -56,6 +56,8 @@ export interface Webhooks {
   list(): readonly WebhookInfo[]
   /** Error: 'not-found'. */
   get(ref: WebhookRef): WebhookInfo
+  /** Error: 'invalid-field' if the URL leads to an address that webhooks may not call. */
+  checkUrl(url: string, owner: Owner): Promise<void>
   /** A dry run of `put`, which also checks where the URL leads. It can also fail with 'invalid-field'. */
   check(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<void>
   /** Resolves with the secret if the webhook is new. Errors: 'invalid-config' at a limit, 'topic-not-found'. */

@@ -57,7 +57,7 @@ test('the audit log of three brokers', async (t) => {
   await t.test('every operation but the routine ones records even its failures', async () => {
     const writes = ENDPOINTS.map(({ route }) => route).filter(({ method }) => method !== 'get')
     const routine =
-      /^(?:produce|putValue|deleteValue|ingest|(?:put|update|run|cancel)Schedule|runTransaction|fetch|settle|createToken|createTicket|login|logout)/
+      /^(?:produce|putValue|deleteValue|ingest|(?:put|update|run|cancel)Schedule|runTransaction|fetch|settle|createToken|createTicket|login|logout|check)/
     for (const { operationId, ...route } of writes)
       assert.equal(isChange(route), !routine.test(operationId), operationId)
     for (const { method, path, operationId } of writes.filter(isChange)) {

@@ -188,6 +188,26 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
   }),
   endpoint({
     route: {
+      method: 'post',
+      path: '/v1/issuers/{issuer}/check',
+      operationId: 'checkIssuer',
+      tags: ['tools'],
+      access: 'admin',
+      isAudited: false,
+      summary: 'Check an issuer and the source of its keys',
+      description: 'Changes nothing.',
+      request: { params, body: { content: json(issuerSpecSchema, ISSUER_SPEC), required: true } },
+      responses: { 204: { description: 'The broker has found no fault.' } },
+      problems: [...INVALID_BODY, 'invalid-config'],
+    },
+    hidesBody: true,
+    handle: async (c) => {
+      await c.env.direct.access.checkIssuer(c.req.valid('param').issuer, specOf(c.req.valid('json')))
+      return c.body(null, 204)
+    },
+  }),
+  endpoint({
+    route: {
       method: 'get',
       path: '/v1/issuers',
       operationId: 'listIssuers',

@@ -74,7 +74,7 @@ const secretSchema = z
   .regex(WEBHOOK_SECRET, 'expected whsec_, followed by 24 to 64 bytes in base64')
   .describe('Signs the requests, as Standard Webhooks prescribe.')
 
-const specSchema = z
+export const webhookSpecSchema = z
   .strictObject({
     url: bounded(urlSchema.max(URL_CHARS_MAX)).refine(
       isReceiverUrl,
@@ -178,7 +178,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       request: {
         params,
         headers: z.object(onlyCreateShape),
-        body: { content: json(specSchema, { url: 'http://localhost:3000/orders' }), required: true },
+        body: { content: json(webhookSpecSchema, { url: 'http://localhost:3000/orders' }), required: true },
       },
       responses: {
         200: jsonResponse('Replaced.', webhookSchema),

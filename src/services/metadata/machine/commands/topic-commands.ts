@@ -238,6 +238,7 @@ const deleteTopic = defineCommand({
     tables.formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
     rememberAlteration(entry, tables)
     tables.topics.delete(name)
+    tables.inventories.delete(name)
     if (topic.config.archive || entry.hadArchive === true)
       tables.deletedArchives.put({ id: topic.id, name, partitionCount: topic.partitions.length })
     tables.namedLeaders.forget(topic.partitions)

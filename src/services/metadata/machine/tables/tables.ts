@@ -5,6 +5,7 @@ import { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
 import { webhookKey, type Webhook } from '../../port/webhook.ts'
+import type { ScopedInventories } from '../../port/inventory.ts'
 import { AccessTable } from './access-table.ts'
 import { JsonTable } from './json-table.ts'
 import { LeaderTable } from './leader-table.ts'
@@ -66,6 +67,7 @@ export class Tables {
   readonly webhooks: JsonTable<string, Webhook>
   readonly namedLeaders: LeaderTable
   readonly deletedArchives: JsonTable<string, DeletedArchive>
+  readonly inventories: JsonTable<string, ScopedInventories>
 
   /** Restoring the state calls `checkLevel` before it reads rows that only a newer version may understand. */
   constructor(checkLevel: () => void = () => {}) {
@@ -79,6 +81,10 @@ export class Tables {
     this.webhooks = new JsonTable<string, Webhook>(stored, { tag: 8, keyOf: webhookKey })
     this.namedLeaders = new LeaderTable(stored)
     this.deletedArchives = new JsonTable<string, DeletedArchive>(stored, { tag: 10, keyOf: ({ id }) => id })
+    this.inventories = new JsonTable<string, ScopedInventories>(stored, {
+      tag: 11,
+      keyOf: ({ topic }) => topic,
+    })
   }
 
   get cluster(): ClusterEntry {
