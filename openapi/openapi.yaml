@@ -4339,6 +4339,9 @@ components:
         deletionsPaused:
           type: boolean
           description: Whether brokers delete no files.
+        conflict:
+          type: boolean
+          description: Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions.
         deletedTopicCount:
           type: integer
           minimum: 0
@@ -9966,13 +9969,15 @@ paths:
       tags:
         - cluster
       summary: Pause or resume the deletion of archived files
-      description: During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+      description: During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field
         - invalid-field
         - batch-too-large
         - unsupported-media-type
+        - archive-unavailable
+        - replica-behind
         - upgrade-unfinished
         - no-leader
         - no-quorum

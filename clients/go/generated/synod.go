@@ -2234,6 +2234,9 @@ type ApiKeySpec struct {
 type Archive struct {
 	Brokers []BrokerArchive `json:"brokers"`
 
+	// Conflict Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions.
+	Conflict *bool `json:"conflict,omitempty"`
+
 	// DeletedTopicCount The deleted topics that may still have files.
 	DeletedTopicCount int64 `json:"deletedTopicCount"`
 
@@ -6427,7 +6430,7 @@ type ClientInterface interface {
 
 	// UpdateArchiveWithBody Pause or resume the deletion of archived files
 	//
-	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6436,7 +6439,7 @@ type ClientInterface interface {
 
 	// UpdateArchiveWithApplicationMergePatchPlusJSONBody Pause or resume the deletion of archived files
 	//
-	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -7431,7 +7434,7 @@ func (c *Client) GetArchive(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // UpdateArchiveWithBody Pause or resume the deletion of archived files
 //
-// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7450,7 +7453,7 @@ func (c *Client) UpdateArchiveWithBody(ctx context.Context, contentType string, 
 
 // UpdateArchiveWithApplicationMergePatchPlusJSONBody Pause or resume the deletion of archived files
 //
-// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -15823,7 +15826,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateArchiveWithBodyWithResponse Pause or resume the deletion of archived files
 	//
-	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15832,7 +15835,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume the deletion of archived files
 	//
-	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+	// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -21438,7 +21441,7 @@ func (c *ClientWithResponses) GetArchiveWithResponse(ctx context.Context, reqEdi
 
 // UpdateArchiveWithBodyWithResponse Pause or resume the deletion of archived files
 //
-// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21453,7 +21456,7 @@ func (c *ClientWithResponses) UpdateArchiveWithBodyWithResponse(ctx context.Cont
 
 // UpdateArchiveWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume the deletion of archived files
 //
-// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+// During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -67,3 +67,9 @@ export function partitionsText(partitions: readonly Partition[]): string {
   if (partitions.length > NAMED_MAX) return plural(partitions.length, 'partition')
   return `partition${partitions.length === 1 ? '' : 's'} ${listText(partitions.map(({ partition }) => String(partition)))}`
 }
+
+export const ARCHIVE_CONFLICT = {
+  message:
+    'Another cluster with the same id, such as a clone from disk snapshots, has used this archive. Deletions are paused, and erasures wait.',
+  hint: 'Stop one of the two, or give it its own copy of the archive. Then: synod archive resume',
+}

@@ -190,7 +190,7 @@ function checkedArchive({ archive, dataFolder }: ValidSettings, report: (problem
     report(
       `archive.target ${target} is inside dataFolder, so replacing this broker would delete the only copy of old records: choose a folder outside it.`,
     )
-  return { target: resolve(target) }
+  return { ...archive, target: resolve(target) }
 }
 
 function checkHeartbeats({ suspectMs, heartbeatMs }: ValidSettings, report: (problem: string) => void): void {

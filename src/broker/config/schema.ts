@@ -249,6 +249,14 @@ export const SCHEMA = z.strictObject({
         .describe(
           'Where topics with `archive` keep old records: s3://bucket/prefix, or a folder that all brokers share.',
         ),
+      graceMs: z
+        .int()
+        .min(1_000)
+        .max(86_400_000)
+        .default(900_000)
+        .describe(
+          'How long a replaced or expired file stays, so that running queries can finish. Erasures wait at most a minute.',
+        ),
     })
     .prefault({}),
   webhooks: z

@@ -4,6 +4,7 @@ import { pages, type Schemas } from 'synod-client/api'
 import { sh } from '../../base/codec/shell-word.ts'
 import { duckdbQuery, sparkQuery } from '../../base/display/archive-query.ts'
 import { plural, withCommas } from '../../base/display/words.ts'
+import { ARCHIVE_CONFLICT } from '../../base/display/archive-state.ts'
 import { bytesText } from '../../base/sizes.ts'
 import { getTopic } from '../client/calls.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
@@ -62,7 +63,8 @@ export function addArchive(program: Command, output: Output): void {
   ).action(setPaused(false))
 }
 
-function deletionsText({ deletionsPaused }: Schemas['Archive']): string {
+function deletionsText({ deletionsPaused, conflict }: Schemas['Archive']): string {
+  if (conflict === true) return `${ARCHIVE_CONFLICT.message}\n${ARCHIVE_CONFLICT.hint}`
   return deletionsPaused
     ? 'Deletions are paused, so expired files stay and erasures wait. If no other cluster uses these files: synod archive resume'
     : 'Brokers delete the files that their topics no longer need.'

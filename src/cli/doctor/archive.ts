@@ -1,6 +1,11 @@
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { sh } from '../../base/codec/shell-word.ts'
-import { archiveTotals, byArchiveProblem, isFarBehind } from '../../base/display/archive-state.ts'
+import {
+  ARCHIVE_CONFLICT,
+  archiveTotals,
+  byArchiveProblem,
+  isFarBehind,
+} from '../../base/display/archive-state.ts'
 import { listText, plural } from '../../base/display/words.ts'
 import { bytesText } from '../../base/sizes.ts'
 import { durationText } from '../../base/time/duration.ts'
@@ -11,6 +16,7 @@ const GUIDE = 'docs/guides/archive-operations.md'
 /** The starts of the messages of the archive's background tasks. */
 const PARTITION_WORK = /^The (?:archiving|deletion of archived files|check of the archived files) of /
 const DELETED_TOPICS_WORK = /^The deletion of the archives of deleted topics is waiting\. /
+const CLAIM_WORK = /^The claim on the archive is waiting\. /
 const PAUSED = 'Deletions are paused'
 
 type Archive = Schemas['Archive']
@@ -19,7 +25,8 @@ type Condition = { readonly name: string; readonly message: string }
 /** Whether a broker's condition is about work that `checkArchive` reports, for all partitions and with better advice. */
 export function isArchiveWork({ name, message }: Condition): boolean {
   return (
-    name === 'background-work-waiting' && (PARTITION_WORK.test(message) || DELETED_TOPICS_WORK.test(message))
+    name === 'background-work-waiting' &&
+    [PARTITION_WORK, DELETED_TOPICS_WORK, CLAIM_WORK].some((work) => work.test(message))
   )
 }
 
@@ -42,6 +49,12 @@ export function checkArchive(
     ...checkBacklog(archived),
     ...checkDeletions(archive, brokers, isExplained),
   ]
+  // A claim fails for the same causes as the other work, but also while there is no other work.
+  const claim = brokers
+    .flatMap(({ report }) => report?.conditions ?? [])
+    .find(({ message }) => CLAIM_WORK.test(message))
+  if (claim !== undefined && findings.length === 0)
+    return [warning('archive', claim.message, 'Until the controller can write there, no file is deleted.')]
   const { archivedBytes, fileCount } = archiveTotals(archived)
   if (findings.length > 0) return findings
   // Other checks report a partition whose leader does not respond.
@@ -134,11 +147,12 @@ function* checkBacklog(partitions: readonly PartitionView[]): Generator<Finding>
 }
 
 function* checkDeletions(
-  { deletionsPaused, deletedTopicCount }: Archive,
+  { deletionsPaused, conflict, deletedTopicCount }: Archive,
   brokers: readonly HealthEntry[],
   isExplained: IsExplained,
 ): Generator<Finding> {
   const deleted = `The files of ${plural(deletedTopicCount, 'deleted topic')} stay in the archive.`
+  if (conflict === true) return yield problem('archive', ARCHIVE_CONFLICT.message, ARCHIVE_CONFLICT.hint)
   if (deletionsPaused)
     return yield warning(
       'archive',

@@ -29,6 +29,7 @@ interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
     readonly memory: Readonly<Record<'batchCacheBytes' | 'archiveBytesMax' | 'archiveCacheBytes', number>>
+    readonly archive: { readonly graceMs: number }
     readonly overrides?: { readonly archiveUploadMs?: number }
   }
   readonly archive: Pick<ArchiveOptions, 'store' | 'codec'>
@@ -150,6 +151,7 @@ function archiveTargetOf(
     archiveBytesMax,
     archiveCacheBytes,
     nowMs: () => clock.nowMs(),
+    graceMs: config.archive.graceMs,
     uploadMs: config.overrides?.archiveUploadMs,
   })
 }

@@ -7,6 +7,7 @@ import type { ArchiveTarget } from '../log/archive/target.ts'
 import type { ArchiveFiles } from '../log/port/archive.ts'
 import { ArchiveChecks } from './archive/archive-checks.ts'
 import { DeletedArchives } from './archive/deleted-archives.ts'
+import { ArchiveClaims } from './archive/archive-claims.ts'
 import { ControllerCalls } from './controller-calls.ts'
 import { Controller } from './controller.ts'
 import { DiskChecks } from './erasure/disk-checks.ts'
@@ -51,7 +52,8 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     })
     const ownController = new Controller({ ...node, group: metadataGroup })
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
-    const checks = new ArchiveChecks(node, archive.target, archive.files, controller)
+    const claims = new ArchiveClaims(node, metadataGroup, archive.target)
+    const checks = new ArchiveChecks(node, archive, claims, controller)
     const directory = new TopicDirectory(
       metadataGroup,
       controller,
@@ -72,7 +74,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     }
     const disks = new DiskChecks(node)
     const eraser = new Eraser({ ...parts, log, disks })
-    const archives = new DeletedArchives(node, metadataGroup, archive.target)
+    const archives = [claims, new DeletedArchives(node, metadataGroup, archive.target)]
     const [reconciler, balancer] = [
       new OperationReconciler({ ...parts, eraser, archives }),
       new LeaderBalancer(parts),
@@ -101,10 +103,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
         disks.isReady = true
       },
       stop() {
-        eraser.stop()
-        archives.stop()
-        reconciler.stop()
-        balancer.stop()
+        for (const each of [eraser, ...archives, reconciler, balancer]) each.stop()
       },
     } satisfies RunningService
   }

@@ -11,7 +11,12 @@ import { runHere } from '../run-command.ts'
 
 test('synod topic files lists, queries, verifies and repairs an archive', async (t) => {
   const target = tempDir(t)
-  const { direct: synod, topic, broker, url } = await startSite(t, 1, { 'archive.target': target })
+  const {
+    direct: synod,
+    topic,
+    broker,
+    url,
+  } = await startSite(t, 1, { 'archive.target': target, 'archive.graceMs': '1s' })
   const run = (words: string) => runHere([...words.split(' '), '--url', url])
   await topic('orders', 5, '--partitions 2')
   assert.match(await synod('archive show'), /No topic has an archive\. To give a topic one/)
@@ -63,7 +68,7 @@ test('synod topic files lists, queries, verifies and repairs an archive', async 
   assert.match(await synod(`topic files orders --yes --repair ${stray}`), /^Deleted/)
   assert.match(await synod(`${repair} --yes`), /^Replaced .* skip 3 offsets/)
   assert.equal((await run('topic files orders --verify')).code, 0)
-  await within(10_000, () => assert.deepEqual([existsSync(stray), existsSync(address)], [false, false]))
+  await within(30_000, () => assert.deepEqual([existsSync(stray), existsSync(address)], [false, false]))
 })
 
 test('synod apply gives an existing topic an archive, and lowers its local limits without asking', async (t) => {

@@ -83,7 +83,10 @@ const WRONGS_MAX = 50
 /** Starts a cluster, injects faults under load, heals it, and checks the history of all clients. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   mkdirSync(options.folder, { recursive: true })
-  const archive = options.hasWorkload === true && { '--archive-target': join(options.folder, 'archive') }
+  const archive = options.hasWorkload === true && {
+    '--archive-target': join(options.folder, 'archive'),
+    '--archive-grace-ms': '5s',
+  }
   const cluster = await ChaosCluster.start({ ...options, flags: { ...archive } })
   const run = new ChaosRun(options, cluster)
   try {

@@ -145,6 +145,8 @@ export const SAMPLE_LOG = [
   { kind: 'putAccessInventory', inventory: { name: 'synod', paths: ['issuer/corp'] } },
   { kind: 'deleteTopic', name: 'gone', topicId: 'gone' },
   { kind: 'setDeletionsPaused', arePaused: true },
+  { kind: 'renewArchiveClaim', generation: 0, id: 'claim', hasRival: true },
+  { kind: 'setDeletionsPaused', arePaused: false },
   { kind: 'forgetArchive', topicId: 'gone' },
 ] as readonly MetadataCommand[]
 

@@ -523,7 +523,7 @@ export interface paths {
         head?: never;
         /**
          * Pause or resume the deletion of archived files
-         * @description During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does a start on copies of the data folders. Needs `admin`.
+         * @description During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do a start on copies of the data folders, and another cluster that uses the same files. Needs `admin`.
          */
         patch: operations["updateArchive"];
         trace?: never;
@@ -4000,6 +4000,8 @@ export interface components {
             inUse: boolean;
             /** @description Whether brokers delete no files. */
             deletionsPaused: boolean;
+            /** @description Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions. */
+            conflict?: boolean;
             /**
              * Format: int64
              * @description The deleted topics that may still have files.

@@ -87,6 +87,12 @@ const archiveSchema = z
   .object({
     inUse: z.boolean().describe('Whether any topic, even a deleted one, may have files.'),
     deletionsPaused: z.boolean().describe('Whether brokers delete no files.'),
+    conflict: z
+      .boolean()
+      .optional()
+      .describe(
+        'Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions.',
+      ),
     deletedTopicCount: count('The deleted topics that may still have files.'),
     brokers: z.array(brokerArchiveSchema),
   })
@@ -208,8 +214,8 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
       access: 'admin',
       summary: 'Pause or resume the deletion of archived files',
       description:
-        'During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so does ' +
-        'a start on copies of the data folders.',
+        'During a pause, uploads and reads go on, and erasures wait. An unsafe recovery pauses deletions too, and so do ' +
+        'a start on copies of the data folders, and another cluster that uses the same files.',
       request: {
         body: {
           content: {
@@ -222,7 +228,13 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
         },
       },
       responses: { 200: jsonResponse('Changed.', archiveSchema) },
-      problems: [...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE],
+      problems: [
+        ...INVALID_BODY,
+        'archive-unavailable',
+        'replica-behind',
+        'upgrade-unfinished',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       await changeDeletionPause(c.env, c.req.valid('json').deletionsPaused)
@@ -237,10 +249,12 @@ function positionOf(pageToken: string) {
 }
 
 async function archiveJson(caller: Caller): Promise<z.infer<typeof archiveSchema>> {
-  const { isInUse, areDeletionsPaused, deletedTopicCount, brokers } = await describeArchive(caller)
+  const { isInUse, areDeletionsPaused, hasConflict, deletedTopicCount, brokers } =
+    await describeArchive(caller)
   return {
     inUse: isInUse,
     deletionsPaused: areDeletionsPaused,
+    ...(hasConflict && { conflict: true }),
     deletedTopicCount,
     brokers: brokers.map(({ broker, ...view }) => ({ id: String(broker), ...view })),
   }

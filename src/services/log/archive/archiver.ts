@@ -47,7 +47,7 @@ export class Archiver {
     this.#task = parts.addTask('archiving', () => this.#nextStep(), PAUSE_MS)
     this.upkeep = new FileUpkeep(parts, this.#uploads)
     this.erasures = new BlockErasures(parts, this.#uploads, this.upkeep)
-    this.#retention = new HistoryRetention(parts, trimmer, () => this.#backlogBytes)
+    this.#retention = new HistoryRetention(parts, trimmer)
   }
 
   /** The monotonic time at which background work needs a turn of the replica. */

@@ -76,6 +76,8 @@ export class BlockErasures {
 
   turnEnded(isLeader: boolean): void {
     this.dueMs = Infinity
+    this.#upkeep.isErasing =
+      this.#searches.size > 0 && [...this.#searches.values()].some(({ isDone }) => !isDone)
     if (isLeader) return this.#task.poll()
     this.#task.recovered()
     this.#searches.clear()

@@ -4,7 +4,7 @@ import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { DamagedBlockError, readFooter, verifyRowGroup } from '../blocks/block.ts'
 import type { RepairedFile } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
-import { fileNameOf } from './target.ts'
+import { type GracePeriod, fileNameOf } from './target.ts'
 import type { ArchiveParts, Uploads } from './uploads.ts'
 
 /** A leader compares the folder with the log this long after its election, and then daily. */
@@ -27,12 +27,14 @@ interface Differences {
 export class FileUpkeep {
   /** The monotonic time of the next deletion or comparison. */
   dueMs = Infinity
+  /** Whether an erasure is running, which shortens the grace period. */
+  isErasing = false
   readonly #parts: ArchiveParts
   readonly #uploads: Uploads
   readonly #deletions: BackgroundTask
   readonly #comparisons: BackgroundTask
-  /** For each abandoned file that has been deleted once: the monotonic time from which no late upload can bring it back. */
-  readonly #settledAtMs = new Map<number, number>()
+  /** By slot, for each file that the log has given up, oldest first. A new leader starts these periods again. */
+  readonly #graces = new Map<number, GracePeriod>()
   #compareAtMs: number | undefined
   #isRepairing = false
 
@@ -74,7 +76,7 @@ export class FileUpkeep {
     }
     if (isLeader) return
     this.#compareAtMs = undefined
-    this.#settledAtMs.clear()
+    this.#graces.clear()
   }
 
   /** Lists the partition's folder. Errors: 'archive-unavailable', 'no-leader', 'no-quorum'. */
@@ -197,40 +199,47 @@ export class FileUpkeep {
   }
 
   #nextDeletions(): Promise<void> | undefined {
-    const { machine, host } = this.#parts
-    const nowMs = host.loop.clock.nowMs()
+    const { machine, host, target } = this.#parts
+    const [nowMs, oldest] = [host.loop.clock.nowMs(), this.#graces.values().next().value]
+    let dueMs = oldest === undefined ? Infinity : target.endOf(oldest, this.isErasing)
     // Look at the files only if one is new or due, because this runs in every turn.
-    const firstMs = this.#settledAtMs.values().next().value ?? Infinity
-    if (machine.archive.garbageCount > this.#settledAtMs.size || firstMs <= nowMs) {
+    if (machine.archive.garbageCount > this.#graces.size || dueMs <= nowMs) {
       const garbage = machine.archive.garbage()
-      for (const slot of this.#settledAtMs.keys())
-        if (machine.archive.plannedAt(slot) === undefined) this.#settledAtMs.delete(slot)
-      const due = garbage.filter(({ slot }) => (this.#settledAtMs.get(slot) ?? 0) <= nowMs)
-      if (due.length > 0) return this.#delete(due.slice(0, DELETIONS_PER_STEP))
+      for (const slot of this.#graces.keys())
+        if (machine.archive.plannedAt(slot) === undefined) this.#graces.delete(slot)
+      for (const { slot } of garbage) if (!this.#graces.has(slot)) this.#graces.set(slot, target.beginGrace())
+      const due = garbage.filter((file) => this.#deletableAtMs(file) <= nowMs)
+      const cleared = due.filter(({ slot }) => target.hasEnoughClaims(this.#graces.get(slot)!))
+      // If none is cleared, the attempt fails, and so reports why.
+      if (due.length > 0)
+        return this.#delete((cleared.length > 0 ? cleared : due).slice(0, DELETIONS_PER_STEP))
+      dueMs = garbage.reduce((least, file) => Math.min(least, this.#deletableAtMs(file)), Infinity)
     }
-    this.dueMs = Math.min(this.dueMs, firstMs)
+    this.dueMs = Math.min(this.dueMs, dueMs)
     return undefined
   }
 
-  async #delete(files: readonly ArchivedBlock[]): Promise<void> {
-    const { target, replica, host } = this.#parts
-    const slots: number[] = []
-    await target.upkeep.run(this.#uploads.holder, async () => {
-      await target.checkMayDelete()
-      for (const file of files) {
-        const isFinal = this.#isFinal(file)
-        await target.use((store) => store.remove(target.fileOf(replica.group, file)))
-        if (isFinal) slots.push(file.slot)
-        else this.#settledAtMs.set(file.slot, host.loop.clock.nowMs() + target.lateUploadMs)
-      }
-    })
-    if (slots.length > 0) await this.#uploads.propose({ kind: 'deleted', slots })
-    for (const slot of slots) this.#settledAtMs.delete(slot)
+  /** An abandoned file also waits for its upload, which may end late. */
+  #deletableAtMs({ slot, state }: ArchivedBlock): number {
+    const [{ target }, grace] = [this.#parts, this.#graces.get(slot)!]
+    return Math.max(
+      target.endOf(grace, this.isErasing),
+      state === 'abandoned' ? grace.sinceMs + target.lateUploadMs : 0,
+    )
   }
 
-  /** Whether a deletion that begins now is the file's last. An abandoned file is deleted twice, because its upload may end late. */
-  #isFinal({ state, slot }: ArchivedBlock): boolean {
-    return state === 'dropped' || this.#settledAtMs.has(slot)
+  async #delete(files: readonly ArchivedBlock[]): Promise<void> {
+    const { target, replica } = this.#parts
+    const slots = files.map(({ slot }) => slot)
+    const latest = slots
+      .map((slot) => this.#graces.get(slot)!)
+      .reduce((a, b) => (b.generation > a.generation ? b : a))
+    await target.upkeep.run(this.#uploads.holder, async () => {
+      await target.checkMayDelete(latest)
+      for (const file of files) await target.use((store) => store.remove(target.fileOf(replica.group, file)))
+    })
+    await this.#uploads.propose({ kind: 'deleted', slots })
+    for (const slot of slots) this.#graces.delete(slot)
   }
 
   #nextComparison(): Promise<void> | undefined {

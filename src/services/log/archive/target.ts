@@ -7,7 +7,7 @@ import type { Placements } from '../../../replication/hosting/group-kind.ts'
 import { recordUnavailable } from '../batches/batch-source.ts'
 import { PageCache } from '../batches/page-cache.ts'
 import type { BlockCodec, RowGroup } from '../blocks/block.ts'
-import { archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
+import { type ClaimState, archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { FailedReads } from './failed-reads.ts'
 
@@ -17,6 +17,9 @@ export const SMALL_REQUEST_MS = 30_000
 const UPLOAD_MS = 60_000
 /** How long a row group waits for its reader. That is long, because a slow reader of many partitions would otherwise download it again. */
 const IDLE_MS_MAX = 30_000
+const CLAIM_EVERY_MS_MAX = 15_000
+/** The first claim in a grace period shows this cluster to a rival, which then has two intervals to show itself. */
+const CLAIMS_PER_GRACE = 3
 const FILE_BYTES_MIN = 256 * 1024
 /** No topic's name begins with a dot, so these files cannot collide with a topic's folder. */
 const MARKER = '.synod-archive'
@@ -32,6 +35,8 @@ export interface ArchiveOptions {
   /** The memory for the row groups that are being read. */
   readonly archiveCacheBytes: number
   readonly nowMs: () => number
+  /** The setting `archive.graceMs`. */
+  readonly graceMs: number
   readonly uploadMs?: number | undefined
   /** Whether the cluster has yet to decide if it runs on copies of its data folders. */
   readonly mayBeCopy: () => boolean
@@ -40,7 +45,17 @@ export interface ArchiveOptions {
 /** What the archive needs of the cluster's metadata. */
 export interface ArchiveMetadata extends Placements {
   readonly clusterId: string
-  readonly archive: { readonly isInUse: boolean; readonly areDeletionsPaused: boolean }
+  readonly archive: {
+    readonly isInUse: boolean
+    readonly areDeletionsPaused: boolean
+    readonly claims: ClaimState
+  }
+}
+
+/** When this broker saw that a file was no longer needed: its monotonic time, and the generation of the cluster's claim. */
+export interface GracePeriod {
+  readonly sinceMs: number
+  readonly generation: number
 }
 
 /** This broker's access to the cluster's folder in the archive, and the limits that all its partitions share (DESIGN.md). */
@@ -100,6 +115,25 @@ export class ArchiveTarget {
   /** How long after its plan an upload can still create its file. A store gives no such bound, so this adds a margin to the time limit. */
   get lateUploadMs(): number {
     return 1.5 * this.uploadMs
+  }
+
+  get claimEveryMs(): number {
+    return Math.min(CLAIM_EVERY_MS_MAX, Math.floor(this.#options.graceMs / (CLAIMS_PER_GRACE + 1)))
+  }
+
+  beginGrace(): GracePeriod {
+    return { sinceMs: this.#options.nowMs(), generation: this.#metadata.archive.claims.generation }
+  }
+
+  /** The monotonic time at which a grace period ends. An erasure waits for other clusters, but not for queries. */
+  endOf({ sinceMs }: GracePeriod, isErasure: boolean): number {
+    return sinceMs + (isErasure ? (CLAIMS_PER_GRACE + 1) * this.claimEveryMs : this.#options.graceMs)
+  }
+
+  /** Whether the controller has looked for rivals often enough in this period. Time alone would also pass during an outage. */
+  hasEnoughClaims(grace: GracePeriod): boolean {
+    const { generation, resumedAt } = this.#metadata.archive.claims
+    return generation >= Math.max(grace.generation, resumedAt) + CLAIMS_PER_GRACE
   }
 
   /** Each of two uploads holds its file twice for a moment. */
@@ -182,19 +216,24 @@ export class ArchiveTarget {
   }
 
   /** Throws 'archive-unavailable' if this broker must delete nothing, because another cluster may be using the same files. */
-  async checkMayDelete(): Promise<void> {
+  async checkMayDelete(grace?: GracePeriod): Promise<void> {
     const check = () => {
       if (!this.isReady || this.#options.mayBeCopy())
         throw archiveUnavailable('The broker is still starting, and deletes no files yet.', undefined)
       if (this.#metadata.archive.areDeletionsPaused)
         throw archiveUnavailable(
-          'Deletions are paused, as they are after an unsafe recovery, or a start on copies of the data folders.',
+          'Deletions are paused, as they are after an unsafe recovery, or if a copy of this cluster may use the same files.',
           'If no other cluster uses these files any longer: synod archive resume',
         )
     }
     check()
     await this.checkMarker()
     check()
+    if (grace !== undefined && !this.hasEnoughClaims(grace))
+      throw archiveUnavailable(
+        'The controller is still making sure that no copy of this cluster uses the same files.',
+        'That takes a minute, if it can write to the archive. `synod doctor` checks that.',
+      )
   }
 }
 

@@ -48,6 +48,17 @@ export interface ArchiveStatus {
   readonly isDamaged: boolean
 }
 
+/** How the cluster has claimed its archive (../archive/DESIGN.md#claims). `resumedAt` is at most `generation`, and neither falls. */
+export interface ClaimState {
+  /** The names of its latest claims, oldest first. */
+  readonly ids: readonly string[]
+  /** It rises with each claim, and when an operator resumes deletions. */
+  readonly generation: number
+  readonly resumedAt: number
+  /** Another cluster's claim was found since then. Deletions are paused while this is set. */
+  readonly hasRival: boolean
+}
+
 export interface ArchiveFile extends Omit<BlockExtent, 'plainBytes'> {
   /** Relative to the partition's folder. */
   readonly name: string

@@ -181,7 +181,7 @@ export class Cleanup {
       config: () => this.#config,
     }
     const trim = (beforeOffset: number) => this.trim(beforeOffset, TRIM_TIMEOUT_MS)
-    return new Archiver(parts, { trim, offsetAfter: (bytes) => records.offsetAfter(bytes) })
+    return new Archiver(parts, trim)
   }
 
   #reportRemovals(): void {

@@ -17,6 +17,7 @@ import type { ArchiveFiles } from '../../log/port/archive.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import type { ArchiveAdmin, BrokerArchive, ClusterArchive } from '../port/archive.ts'
+import type { ArchiveClaims } from './archive-claims.ts'
 
 const ASK_MS = 5_000
 /** Each deleted topic has a row in the metadata until its files are gone. */
@@ -31,6 +32,7 @@ export class ArchiveChecks implements ArchiveAdmin {
   readonly #node: Node<Metadata>
   readonly #target: ArchiveTarget
   readonly #files: ArchiveFiles
+  readonly #claims: ArchiveClaims
   readonly #controller: ControllerCalls
   /** Its request is the name of a file that the broker must see. */
   readonly #call: Call<string | null, Report>
@@ -38,10 +40,16 @@ export class ArchiveChecks implements ArchiveAdmin {
   readonly #sharedCheck = sharedRun(() => this.#checkShared())
   readonly #sharedReports = sharedRun(() => this.#askAll(null))
 
-  constructor(node: Node<Metadata>, target: ArchiveTarget, files: ArchiveFiles, controller: ControllerCalls) {
+  constructor(
+    node: Node<Metadata>,
+    { target, files }: { target: ArchiveTarget; files: ArchiveFiles },
+    claims: ArchiveClaims,
+    controller: ControllerCalls,
+  ) {
     this.#node = node
     this.#target = target
     this.#files = files
+    this.#claims = claims
     this.#controller = controller
     this.#call = node.router.calls.define({
       name: 'archive-check',
@@ -51,16 +59,29 @@ export class ArchiveChecks implements ArchiveAdmin {
   }
 
   async describe(): Promise<ClusterArchive> {
-    const { isInUse, areDeletionsPaused, deleted } = this.#node.metadata.archive
+    const { isInUse, areDeletionsPaused, claims, deleted } = this.#node.metadata.archive
     const reports = await this.#sharedReports()
     const brokers = [...reports].map(([broker, report]) => ({
       broker,
       ...(report ?? { problem: 'The broker, or its archive target, does not respond.' }),
     }))
-    return { isInUse, areDeletionsPaused, deletedTopicCount: deleted.size, brokers }
+    return {
+      isInUse,
+      areDeletionsPaused,
+      hasConflict: claims.hasRival,
+      deletedTopicCount: deleted.size,
+      brokers,
+    }
   }
 
   async setDeletionsPaused(arePaused: boolean, by: Author): Promise<void> {
+    await this.#controller.catchUp()
+    const { isInUse, areDeletionsPaused, claims } = this.#node.metadata.archive
+    // After a recovery, the controller may not have found the claims of the lost history yet.
+    if (!arePaused && areDeletionsPaused && isInUse)
+      await this.#claims.removeRivals().catch((error: unknown) => {
+        if (claims.hasRival || !hasCode(error, 'archive-unavailable')) throw error
+      })
     await this.#controller.change({ kind: 'setDeletionsPaused', arePaused, by })
   }
 

@@ -2,7 +2,7 @@ import { inParts } from '../../../base/collections.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { Call } from '../../../replication/routing/call.ts'
-import type { ArchiveTarget } from '../../log/archive/target.ts'
+import type { GracePeriod, ArchiveTarget } from '../../log/archive/target.ts'
 import { archiveFolderOf } from '../../log/port/archive.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 import type { Metadata } from '../machine/metadata.ts'
@@ -12,7 +12,7 @@ const ASK_MS = 2_000
 const DELETIONS_AT_ONCE = 8
 
 /**
- * Deletes the archived files of deleted topics, while this broker is the controller. It empties a topic's folder twice: at once, and again
+ * Deletes the archived files of deleted topics, while this broker is the controller. It empties a topic's folder twice: after the grace period, and again
  * when every broker knows of the deletion and no upload from before that can still arrive. Only then does the metadata forget the topic.
  */
 export class DeletedArchives {
@@ -23,6 +23,7 @@ export class DeletedArchives {
   readonly #appliedSlot: Call<null, number>
   /** For each folder that has been emptied once: the monotonic time of its last emptying, or Infinity until all brokers know. */
   readonly #finalAtMs = new Map<string, number>()
+  readonly #graces = new Map<string, GracePeriod>()
 
   constructor(node: Node<Metadata>, group: MetadataGroup, target: ArchiveTarget) {
     this.#node = node
@@ -52,12 +53,18 @@ export class DeletedArchives {
     const { metadata, clock } = this.#node
     const { deleted } = metadata.archive
     const finalAtMs = this.#finalAtMs
-    for (const id of finalAtMs.keys()) if (deleted.get(id) === undefined) finalAtMs.delete(id)
+    for (const byTopic of [finalAtMs, this.#graces])
+      for (const id of byTopic.keys()) if (deleted.get(id) === undefined) byTopic.delete(id)
+    for (const { id } of deleted.values())
+      if (!this.#graces.has(id)) this.#graces.set(id, this.#target.beginGrace())
+    const erased = new Set(
+      metadata.erasures().map(({ operation: { subject } }) => subject.kind === 'erase' && subject.topic),
+    )
     for (const topic of [...deleted.values()]) {
       if (!this.#group.isController || this.#task.isStopped) return
-      const atMs = finalAtMs.get(topic.id)
-      if (atMs !== undefined && atMs > clock.nowMs()) continue
-      await this.#empty(topic)
+      const [atMs, grace] = [finalAtMs.get(topic.id), this.#graces.get(topic.id)!]
+      if ((atMs ?? this.#target.endOf(grace, erased.has(topic.name))) > clock.nowMs()) continue
+      await this.#empty(topic, grace)
       if (atMs === undefined) finalAtMs.set(topic.id, Infinity)
       else await this.#group.submit({ kind: 'forgetArchive', topicId: topic.id })
     }
@@ -74,11 +81,11 @@ export class DeletedArchives {
     return members.every((id) => (slots.get(id) ?? 0) >= slot)
   }
 
-  async #empty(topic: DeletedArchive): Promise<void> {
+  async #empty(topic: DeletedArchive, grace: GracePeriod): Promise<void> {
     const target = this.#target
-    await target.checkMayDelete()
     // Listing each partition by itself bounds the memory.
     for (let partition = 0; partition < topic.partitionCount; partition++) {
+      await target.checkMayDelete(grace)
       const folder = target.pathOf(archiveFolderOf(topic, partition))
       for (const files of inParts(await target.use((store) => store.list(folder)), DELETIONS_AT_ONCE))
         await target.use((store) => Promise.all(files.map(({ name }) => store.remove(name))))

@@ -15,7 +15,7 @@ const PARTITIONS_AT_ONCE = 8
 /** How long an erasure must be blocked before the reason is reported. Most problems resolve themselves. */
 const REPORT_AFTER_MS = 2_000
 const DELETED_ARCHIVE =
-  'A deleted topic of this name may still have files in the archive. If that lasts beyond two minutes, `synod doctor` says why.'
+  'A deleted topic of this name may still have files in the archive. If that lasts beyond three minutes, `synod doctor` says why.'
 const WHOLE_LOG = Number.MAX_SAFE_INTEGER
 
 export interface ErasureHost extends ReconcilerHost {

@@ -20,7 +20,7 @@ import {
 } from '../../../replication/replica/state-machine.ts'
 import type { NamedLeader } from '../port/named-leaders.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
-import { usesArchive } from './commands/archive-commands.ts'
+import { NO_CLAIMS, usesArchive } from './commands/archive-commands.ts'
 import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
 import {
   termEvents,
@@ -92,6 +92,7 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return {
       isInUse: usesArchive(tables),
       areDeletionsPaused: tables.cluster.areDeletionsPaused === true,
+      claims: tables.cluster.claims ?? NO_CLAIMS,
       deleted,
     }
   }

@@ -102,7 +102,7 @@ export class OperationReconciler {
 
   async #attempt(step: () => Promise<void>): Promise<void> {
     if (this.#task.isStopped || !this.#host.metadataGroup.isController) return
-    this.#host.archives?.wake()
+    for (const each of this.#host.archives ?? []) each.wake()
     await step().catch(this.#retryNextRound)
   }
 

@@ -33,7 +33,7 @@ export interface ReconcilerHost
   }
   readonly admin: Pick<GroupAdmin, 'reconfigure'>
   readonly eraser?: { wake(): void }
-  readonly archives?: { wake(): void }
+  readonly archives?: readonly { wake(): void }[]
 }
 
 /** Returns a handler for the error of a step. Every step is idempotent, so the next round simply retries it. */

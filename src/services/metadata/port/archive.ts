@@ -15,8 +15,10 @@ export interface BrokerArchive {
 export interface ClusterArchive {
   /** Whether any topic, even a deleted one, may have files. If not, brokers report no problem for a missing or unmarked target. */
   readonly isInUse: boolean
-  /** Set by an operator, by an unsafe recovery, or by a start on copies of the data folders. */
+  /** Set by an operator, by an unsafe recovery, by a start on copies of the data folders, or by a conflict. */
   readonly areDeletionsPaused: boolean
+  /** A copy of this cluster, or the original of which it is a copy, has used the same files. */
+  readonly hasConflict: boolean
   /** How many deleted topics may still have files. */
   readonly deletedTopicCount: number
   readonly brokers: readonly BrokerArchive[]
@@ -26,6 +28,6 @@ export interface ClusterArchive {
 export interface ArchiveAdmin {
   /** Has each broker check its target. It writes nothing. */
   describe(): Promise<ClusterArchive>
-  /** Stops all deletions of files, or lets them go on. Errors: 'no-leader', 'no-quorum'. */
+  /** Stops all deletions of files, or lets them go on. Errors: 'no-leader', 'no-quorum', and after a conflict 'archive-unavailable'. */
   setDeletionsPaused(arePaused: boolean, by: Author): Promise<void>
 }

@@ -139,7 +139,7 @@ test('retention by age, a trim and the deletion of the topic reach the bucket @l
   assert.deepEqual(bucket.blocks, [])
 })
 
-test('retention by size counts the files, and also bounds a backlog that cannot be uploaded @long', async (t) => {
+test('retention by size counts the files, so an outage deletes nothing @long', async (t) => {
   const { cluster, bucket, produce, leader } = await archiveScene(t, {
     retentionBytes: 2 * MIB,
     localRetentionBytes: MIB,
@@ -157,9 +157,12 @@ test('retention by size counts the files, and also bounds a backlog that cannot 
     leader().logStart > 0 && archivedBytes >= 2 * MIB - 100_000 && archivedBytes < 3 * MIB,
     `${archivedBytes}`,
   )
+  const { logStart } = leader()
   bucket.state = 'read-only'
   await fill()
-  assert.ok(leader().logStart > 50 && leader().archiver!.status.backlogBytes < 3 * MIB)
+  assert.equal(leader().logStart, logStart)
+  bucket.state = 'up'
+  await cluster.until(() => assert.ok(leader().logStart > 50), { withinMs: 30_000 })
 })
 
 test('an erasure replaces the blocks with its keys or with trimmed records, and waits for a late upload @long', async (t) => {

@@ -54,6 +54,12 @@ function uploading(change: (request: BlockRequest, partition: Partition) => Part
   )
 }
 
+/** The grace period would hide most deletions that come too early. */
+const WITHOUT_GRACE = together(
+  wrapping(ArchiveTarget, 'endOf', () => () => 0),
+  wrapping(ArchiveTarget, 'hasEnoughClaims', () => () => true),
+)
+
 export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'releases-after-plan',
@@ -99,7 +105,8 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'deletes-planned-file',
-    about: 'The leader deletes the file of an open plan along with the replaced ones.',
+    about:
+      'The leader deletes the file of an open plan along with the replaced ones, without a grace period.',
     symptom: /the listed file \S+ does not exist/,
     ...archived({ meanMs: 100 }),
     install: together(
@@ -109,6 +116,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
         (_, blocks) => () => [...blocks.files()].filter(({ state }) => state !== 'stored'),
       ),
       replacingGetter(ArchivedBlocks, 'garbageCount', ({ fileCount, list }) => fileCount - list.length),
+      WITHOUT_GRACE,
     ),
   },
   {
@@ -153,7 +161,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     // The pages of a row group also have gzip's checksum.
     name: 'skips-footer-hash',
-    firstSeed: 24,
+    firstSeed: 29,
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
@@ -174,7 +182,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'reset-starts-at-checkpoint',
-    firstSeed: 45,
+    firstSeed: 55,
     about:
       'A replica that was reset takes the start of its Paxos log for the first offset, although older records are in the archive.',
     symptom: /a reader has skipped/,
@@ -198,7 +206,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'accepts-stale-plan',
-    firstSeed: 6,
+    firstSeed: 21,
     about: 'A leader that was deposed meanwhile stores a block that it has read before an erasure.',
     symptom: /after its erasure/,
     ...archived(
@@ -214,7 +222,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     ),
   },
   {
-    name: 'deletes-abandoned-once',
+    name: 'deletes-abandoned-early',
     about: 'The log forgets an abandoned file without waiting for a late upload.',
     symptom: /is in no list/,
     ...archived({ lateRate: 0.4 }),
@@ -226,11 +234,13 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'forgets-deleted-topic-early',
-    firstSeed: 29,
     about:
       'No broker waits for late uploads, so the metadata forgets a deleted topic whose file is yet to appear.',
     symptom: /outlives its topic/,
     ...archived({ lateRate: 0.5 }, ['recreation']),
-    install: replacingGetter(ArchiveTarget, 'lateUploadMs', () => 0),
+    install: together(
+      replacingGetter(ArchiveTarget, 'lateUploadMs', () => 0),
+      WITHOUT_GRACE,
+    ),
   },
 ]

@@ -79,6 +79,7 @@ async function survive(minio: Minio, scope: Scope): Promise<void> {
   const running = async (work: (url: string) => Promise<unknown>, folder = 'original', flags = TARGET) => {
     const broker = await startLocalBroker(scope, {
       ...flags,
+      'archive.graceMs': '1s',
       dataFolder: join(root, folder),
       'internal.port': `${port}`,
     })

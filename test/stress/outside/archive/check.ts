@@ -60,7 +60,7 @@ export async function checkArchive(size: Size): Promise<CheckOutcome> {
   const options = {
     isDirect: true,
     hasKafkaPort: true,
-    flags: { '--archive-target': 's3://history/synod' },
+    flags: { '--archive-target': 's3://history/synod', '--archive-grace-ms': '5s' },
     ...(!size.isFull && { main: HASTY_BROKER }),
   }
   const sentence = await withMinio('history', (minio) =>

@@ -2,6 +2,28 @@ import { z } from 'zod'
 import { doneWith } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 import { defineCommand, FIELD } from './definition.ts'
+import type { ClaimState } from '../../../log/port/archive.ts'
+
+/** An upload can arrive late, so the metadata still recognizes this many claims as its own. */
+const CLAIMS_KEPT = 32
+export const NO_CLAIMS: ClaimState = { ids: [], generation: 0, resumedAt: 0, hasRival: false }
+
+const renewArchiveClaim = defineCommand({
+  kind: 'renewArchiveClaim',
+  fields: { generation: FIELD.whole, id: FIELD.requestId, hasRival: z.boolean() },
+  apply({ generation, id, hasRival }, tables) {
+    const { claims = NO_CLAIMS } = tables.cluster
+    // A controller with stale metadata takes newer claims for those of a rival.
+    if (generation !== claims.generation) return doneWith({})
+    const renewed = { ids: [...claims.ids, id].slice(-CLAIMS_KEPT), generation: generation + 1 }
+    tables.cluster = {
+      ...tables.cluster,
+      claims: { ...claims, ...renewed, hasRival: claims.hasRival || hasRival },
+      ...(hasRival && { areDeletionsPaused: true }),
+    }
+    return doneWith({})
+  },
+})
 
 /** The files of a deleted topic are gone, and no upload can still create one. */
 const forgetArchive = defineCommand({
@@ -19,12 +41,19 @@ const setDeletionsPaused = defineCommand({
   needs: 'admin',
   fields: { arePaused: z.boolean() },
   apply({ arePaused }, tables) {
+    const { claims, areDeletionsPaused } = tables.cluster
     tables.cluster = { ...tables.cluster, areDeletionsPaused: arePaused }
+    if (arePaused || areDeletionsPaused !== true || claims === undefined) return doneWith({})
+    const generation = claims.generation + 1
+    tables.cluster = {
+      ...tables.cluster,
+      claims: { ...claims, generation, resumedAt: generation, hasRival: false },
+    }
     return doneWith({})
   },
 })
 
-export const ARCHIVE_COMMANDS = [forgetArchive, setDeletionsPaused]
+export const ARCHIVE_COMMANDS = [renewArchiveClaim, forgetArchive, setDeletionsPaused]
 
 /** Whether any topic, even a deleted one, may have files in the archive. */
 export function usesArchive({ topics, deletedArchives }: Tables): boolean {

@@ -13,6 +13,7 @@ import { MemberTable } from './member-table.ts'
 import { OperationTable } from './operation-table.ts'
 import { RequestHistory } from './request-history.ts'
 import { TopicTable } from './topic-table.ts'
+import type { ClaimState } from '../../../log/port/archive.ts'
 
 /** The id of a formed cluster never changes. Each group and operation has an id below its counter here. */
 interface ClusterEntry {
@@ -32,6 +33,8 @@ interface ClusterEntry {
   readonly skippedRevisions?: number
   /** No broker may delete files from the archive. */
   readonly areDeletionsPaused?: boolean
+  /** Absent until the cluster first uses an archive. */
+  readonly claims?: ClaimState
 }
 
 /** A deleted topic that may still have files in the archive. */
