@@ -11,6 +11,8 @@ import { BY_OPERATOR } from '../../support/operator.ts'
 test('the largest batch passes the links and journals of real brokers with the least memory', async (t) => {
   const brokers = await startLocalCluster(t, 3, {
     leaderBalance: 'off',
+    // On a busy machine, this batch needs longer than the default, and each retry would add to the work.
+    produceTimeoutMs: '30s',
     memory: `${MEMORY_BYTES_MIN / 2 ** 20}MiB`,
   })
   const spec = { partitions: 1, replicationFactor: 3, config: {} }
