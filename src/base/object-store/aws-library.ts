@@ -18,7 +18,7 @@ export async function readAwsProfile(): Promise<{
   return { region: profile['region'], endpoint: services?.['s3.endpoint_url'] ?? profile['endpoint_url'] }
 }
 
-/** The agent that reaches an HTTPS URL through HTTPS_PROXY. Undefined if there is no proxy, or if NO_PROXY has the host. */
+/** Returns an agent that tunnels HTTPS requests through HTTPS_PROXY, or undefined if that variable is unset or NO_PROXY lists the host. */
 export function proxyAgentFor(url: string): HttpsProxyAgent<string> | undefined {
   const proxy = url.startsWith('https:') ? getProxyForUrl(url) : ''
   if (proxy === '') return undefined

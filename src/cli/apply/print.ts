@@ -28,6 +28,7 @@ import {
   TOPIC_DEFAULTS,
   WEBHOOK_DEFAULTS,
   without,
+  withSettings,
 } from './state.ts'
 import { escapeVariables } from './file.ts'
 
@@ -123,8 +124,11 @@ async function topicEntry(
     return []
   }
   const hooks = webhooks.flatMap((webhook) => {
-    const { name, url, headerNames, selection, config, verdict } = webhook
-    if (config === undefined) return omit(`webhook ${name}`, verdict.message)
+    const { name, url, headerNames, selection, verdict } = webhook
+    // A tenant can delete a webhook's group. A group that is only unreachable fails the command, or --prune would delete its webhook later.
+    if (webhook.config === undefined && verdict.state === 'blocked')
+      return omit(`webhook ${name}`, verdict.message)
+    const { config } = withSettings(webhook)
     const headers = sectionOf(headerNames.map((header) => [header, `\${${variableOf(webhook, header)}}`]))
     return [
       [

@@ -45,7 +45,7 @@ export interface TopicPlanning extends Planning {
   readonly isNew: boolean
   readonly future: FutureTopic
   readonly hasNewSchema: boolean
-  /** Whether a topic is fit for dead letters, before and after the run. Undefined if there is no such topic. */
+  /** Whether a topic can be a dead-letter topic, before and after the run. A value is undefined if the topic does not exist then. */
   readonly takesDeadLetters: (topic: string) => Record<'now' | 'later', boolean | undefined>
 }
 

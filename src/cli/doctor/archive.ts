@@ -49,7 +49,7 @@ export function checkArchive(
     ...checkBacklog(archived),
     ...checkDeletions(archive, brokers, isExplained),
   ]
-  // A claim fails for the same causes as the other work, but also while there is no other work.
+  // Doctor reports a failed claim only if it has found nothing else, because a failed upload usually names the same cause.
   const claim = brokers
     .flatMap(({ report }) => report?.conditions ?? [])
     .find(({ message }) => CLAIM_WORK.test(message))

@@ -22,6 +22,6 @@ export interface ScopedInventories {
 export interface Inventories {
   /** As this broker knows them, in no order. */
   list(): readonly ScopedInventories[]
-  /** Replaces the inventory with this name, or deletes it if it is empty. Errors include 'invalid-config' if there is no room. */
+  /** Replaces the inventory with this name, or deletes it if it is empty. Fails with 'invalid-config' if it would exceed a size limit. */
   put(topic: Topic | undefined, inventory: Inventory, by: Author): Promise<void>
 }
