@@ -992,6 +992,16 @@ components:
         - open
         - markedCount
         - copiedBelow
+    TopicCopyBounds:
+      type: object
+      properties:
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/CopyBounds"
+          description: In the order of the request.
+      required:
+        - partitions
     CopyReceipt:
       type: object
       properties:
@@ -2357,6 +2367,14 @@ components:
       description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
       name: ticket
       in: query
+    topicId-query:
+      schema:
+        type: string
+        description: The request fails with `topic-deleted` unless the topic has this id.
+      required: false
+      description: The request fails with `topic-deleted` unless the topic has this id.
+      name: topicId
+      in: query
     group-path:
       schema:
         type: string
@@ -2561,6 +2579,51 @@ paths:
                 $ref: "#/components/schemas/CopyBounds"
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/copy/bounds:
+    get:
+      operationId: getTopicCopyBounds
+      tags:
+        - tools
+      summary: Show the bounds of several partitions
+      description: Each item is linearizable. The request fails if one of the partitions does. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - upgrade-unfinished
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+        - replica-behind
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - schema:
+            type: string
+            pattern: ^\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?(?:,\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?){0,63}$
+            description: "At most 64 partitions, each perhaps with the `history` of earlier bounds, such as `0,1@17-2864`. Default: 0."
+          required: false
+          description: "At most 64 partitions, each perhaps with the `history` of earlier bounds, such as `0,1@17-2864`. Default: 0."
+          name: partitions
+          in: query
+        - $ref: "#/components/parameters/topicId-query"
+        - schema:
+            type: boolean
+            description: "`true` first seals the partitions if the topic is closed, so that no delayed write can follow."
+          required: false
+          description: "`true` first seals the partitions if the topic is closed, so that no delayed write can follow."
+          name: final
+          in: query
+      responses:
+        "200":
+          description: The bounds.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/TopicCopyBounds"
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/copy:
     get:
       operationId: readCopy
@@ -2672,6 +2735,7 @@ paths:
           description: The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
           name: start
           in: query
+        - $ref: "#/components/parameters/topicId-query"
         - schema:
             type: string
             format: date-time

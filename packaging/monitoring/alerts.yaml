@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: '{{ $value }} partitions that {{ $labels.instance }} leads have a missing or corrupt file in the archive.'
           runbook: 'Run `synod doctor`, and follow "A missing or corrupt file" in docs/guides/archive-operations.md.'
+      - alert: SynodStandbyBehind
+        expr: synod_standby_age_seconds > 300
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The standby of {{ $labels.instance }} has no backup of the last 5 minutes.'
+          runbook: 'See the output of `synod backup restore --follow`, and of `synod backup create --every` beside the source.'
       - alert: SynodDiskSlow
         expr: synod_condition{name=~"disk-slow"} > 0
         for: 5m

@@ -22,6 +22,7 @@ export const FEATURES = [
   'closing',
   'schemas',
   'archive',
+  'standby',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
@@ -81,7 +82,9 @@ export function drawPlan(random: Random): Plan {
   const features = FEATURES.filter((feature) =>
     feature === 'archive'
       ? hasArchive
-      : random.chance(share) && feature !== excluded && !(hasArchive && NOT_WITH_ARCHIVE.includes(feature)),
+      : feature === 'standby'
+        ? random.fork(feature).chance(share)
+        : random.chance(share) && feature !== excluded && !(hasArchive && NOT_WITH_ARCHIVE.includes(feature)),
   )
   return {
     features,

@@ -14,6 +14,7 @@ import type { Effects } from './meetings.ts'
 import { Model, type Cleanup } from './model.ts'
 import type { Feature, Plan } from './plan.ts'
 import { CREATION_OBSTACLES, Failure, LATE_MS_MAX, sleep, Stage, type Run, type Target } from './stage.ts'
+import { Standby } from './standby.ts'
 
 const RETENTION_MS = 2_500
 /** No wrong clock makes a partition forget an idempotency key. */
@@ -32,6 +33,7 @@ export class Workload implements Run {
   /** Called when the first clients have started. */
   onLoading = (): void => {}
   readonly #backups: Backups
+  readonly #standby: Standby | undefined
   /** The operator's own requests outlive the generations. */
   readonly #director: Stage
   #stage: Stage
@@ -47,6 +49,7 @@ export class Workload implements Run {
     this.topics = [`${name}-inputs`, `${name}-outputs`]
     this.effects = new Map(this.topics.map((topic) => [topic, new Set()]))
     this.#backups = new Backups(this)
+    this.#standby = plan.features.includes('standby') ? new Standby(this) : undefined
     const model = new Model(
       (topic) => this.#cleanupOf(topic),
       (topic, feature) => this.#director.met(topic, feature),
@@ -78,18 +81,19 @@ export class Workload implements Run {
     await this.#create()
     let formerReaders: Reader[] = []
     for (const change of changes) {
-      const readers = await this.#load(change === 'restore')
+      const readers = await this.#load(change)
       formerReaders = [...readers.values()].filter(({ cursor }) => cursor !== undefined)
       await this.#replaceTopics(change)
     }
-    await this.#load(false)
+    await this.#load(undefined)
     await this.#finish()
     for (const reader of formerReaders) await checkOldCursor(this.#stage, reader)
     if (this.#stage.has('kafka-groups')) await deleteKafkaGroup(this.#director)
     await this.#delete()
   }
 
-  async #load(isBackedUp: boolean): Promise<ReadonlyMap<string, Reader>> {
+  /** `change` is what ends this generation, unless it is the last. */
+  async #load(change: Feature | undefined): Promise<ReadonlyMap<string, Reader>> {
     const stage = this.#stage
     const { durationMs } = this.plan
     await this.#untilKnown()
@@ -111,14 +115,15 @@ export class Workload implements Run {
     this.onLoading()
     if (stage.has('archive')) await sleep(stage.consumerDelayMs)
     const ending = sleep(durationMs)
-    if (isBackedUp) {
+    const following = this.#standby?.accompany(change === undefined).catch(this.fail)
+    if (change === 'restore') {
       for (let count = 0; count < 2 || this.#backups.savedAtMs === undefined; count++) {
         await sleep(this.random.between(0, durationMs / 2))
         await this.#backups.take()
       }
       await sleep(this.random.between(0, durationMs / 4))
     }
-    await ending
+    await Promise.all([ending, following])
     return readers
   }
 

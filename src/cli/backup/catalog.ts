@@ -5,6 +5,7 @@ import { sh } from '../../base/codec/shell-word.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText, printable } from '../process/text.ts'
 import {
+  countFrom,
   backupIds,
   blocksOf,
   DamagedBackupError,
@@ -31,7 +32,7 @@ export interface TopicContents {
 /** A backup's manifest without its lists of data files, so that many summaries fit into memory. */
 export interface BackupSummary extends Pick<
   Manifest,
-  'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted'
+  'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted' | 'isFrequent' | 'isFinal'
 > {
   readonly topics: readonly TopicContents[]
   readonly keys: readonly { readonly id: string; readonly name: string }[]
@@ -63,7 +64,9 @@ export function contentsOf(topic: SavedTopic): TopicContents {
   return {
     name,
     partitionCount: partitions.length,
-    recordCount: partitions.reduce((sum, { blocks }) => sum + totalOf(blocks, 'count'), 0),
+    recordCount: partitions
+      .flatMap(({ start, blocks }) => blocks.map((block) => countFrom(block, start)))
+      .reduce((a, b) => a + b, 0),
     groupCount: totalOf(lists.groups, 'count'),
     scheduleCount: totalOf(lists.schedules, 'count'),
     webhookCount: totalOf(lists.webhooks, 'count'),

@@ -5,6 +5,7 @@ import { hasCode } from '../../base/errors.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { DamagedBlockError, readRowGroup, type BlockCodec } from '../../services/log/blocks/block.ts'
 import { COPY_OFFSET_MAX, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
 import { checkedRecords, encodeSegment } from '../../services/log/records/segments.ts'
@@ -20,7 +21,7 @@ import {
   type SavedPartition,
   type SavedTopic,
 } from './format.ts'
-import type { BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 
 export interface ListItems {
   readonly groups: Schemas['GroupCopy'] & { readonly name: string }
@@ -45,10 +46,15 @@ export function topicProblem({ name, config, partitions, terms }: SavedTopic): s
 }
 
 function isCovered({ start, end, blocks }: SavedPartition): boolean {
-  const isChained = blocks.every(
-    ({ from, next }, at) => from === (blocks[at - 1]?.next ?? start) && from < next,
+  const isChained = blocks.every(({ from, next }, at) =>
+    at === 0 ? from <= start && start < next : from === blocks[at - 1]!.next && from < next,
   )
   return isChained && (blocks.at(-1)?.next ?? start) === end
+}
+
+/** Compares files with their checksums, without decoding them. Errors: DamagedBackupError. */
+export async function checkFiles(store: ObjectStore, blocks: readonly Block[]): Promise<void> {
+  await mapConcurrently(blocks, BLOCKS_AT_ONCE, async (block) => void (await readBlockFile(store, block)))
 }
 
 /** Reads and validates one saved page of groups, schedules or webhooks. Errors: DamagedBackupError. */

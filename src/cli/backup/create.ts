@@ -4,10 +4,17 @@ import { RETRY_MS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText } from '../process/text.ts'
 import { NO_ACCESS, saveAccess } from './access.ts'
-import { backupSummary, isTopicChosen, readCatalog, type BackupSummary } from './catalog.ts'
+import { backupSummary, isTopicChosen, type BackupSummary } from './catalog.ts'
 import { topicProblem } from './checks.ts'
 import { chosenTopics, saveCut } from './cut.ts'
 import {
+  type Block,
+  unlessDamaged,
+  secondOf,
+  readManifest,
+  newestFirst,
+  manifestFile,
+  backupIds,
   blocksOf,
   BlockWriter,
   newBackupId,
@@ -15,12 +22,19 @@ import {
   withSpans,
   writeManifest,
   type Manifest,
-  type RecordBlock,
-  type SavedPartition,
   type SavedTopic,
 } from './format.ts'
 import type { BackupJob } from './job.ts'
-import { pruneBackups, whileMarked, type Pruned } from './prune.ts'
+import {
+  MARK_RENEWAL_MS,
+  isSameSeries,
+  deleteUnusedBlocks,
+  pruneBackups,
+  whileMarked,
+  type Pruned,
+} from './prune.ts'
+import { readClosing, requireNoSuccessor, type Closing } from './switch.ts'
+import type { ObjectStore } from '../../base/object-store/store.ts'
 
 export interface BackupOptions {
   readonly topics?: readonly string[] | undefined
@@ -28,6 +42,13 @@ export interface BackupOptions {
   readonly full?: boolean | undefined
   /** How long the backup waits for a partition to learn the outcome of a transaction. */
   readonly retryFor?: number
+  /** For `--every`. */
+  readonly frequent?: {
+    /** A quick backup neither lists nor deletes blocks, and reuses those that were trimmed in part. */
+    readonly isQuick: boolean
+    /** The summaries of the target's backups, which one backup leaves for the next. */
+    readonly known: Map<string, BackupSummary>
+  }
 }
 
 export interface CreatedBackup extends BackupSummary, Pruned {
@@ -35,26 +56,38 @@ export interface CreatedBackup extends BackupSummary, Pruned {
   readonly writtenBytes: number
 }
 
+/** A backup that lies further in the future is a mistake, which later backups should not repeat. */
+const CLOCK_SKEW_MS_MAX = 3_600_000
+
 /**
  * Takes a backup. The result names the topics that could not be saved in `omitted`. Errors: `refused` if a pattern matches no topic,
- * `tryAgain`. After any error, the target has the same backups as before.
+ * `tryAgain`, PromotedTargetError. After any error, the target has the same backups as before.
  */
 export async function createBackup(job: BackupJob, options: BackupOptions): Promise<CreatedBackup> {
   const { cluster, store } = job
-  const createdAt = new Date().toISOString()
+  const { keep, frequent } = options
+  const isQuick = frequent?.isQuick === true
+  const startMs = performance.now()
+  await requireNoSuccessor(store)
+  const createdAt = await startTime(job)
   const id = newBackupId(createdAt)
   const selection = options.topics?.toSorted()
   const source = await dataOf(cluster.api.GET('/v1/cluster'))
+  const head = { id, createdAt, cluster: { id: source.id, name: source.name }, selection }
+  const wasClosed = (await readClosing(store)).isFinished
   const access = selection === undefined ? await saveAccess(cluster) : NO_ACCESS
   const others = await checkSelection(job, selection)
   return whileMarked(store, id, async () => {
     const writer = new BlockWriter(store, id)
+    const isKept = options.full === true ? () => false : isQuick ? () => true : await storedBlocks(store)
     const cut = await saveCut({
       ...job,
+      id,
       writer,
       createdAt,
       selection,
-      earlier: await latestPartitions(job, source.id, options.full === true),
+      keepsTrimmed: isQuick,
+      earlier: await latestTopics(store, head, isKept),
       defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
       markerTimeoutMs: Math.max(1_000, options.retryFor ?? RETRY_MS),
     })
@@ -65,28 +98,51 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
         omitted.push({ name: topic.name, reason: `It ${problem}, so no cluster could restore it.` })
       return problem === undefined
     })
-    warnOfOtherTopics(job, topics, others)
+    if (!isQuick) warnOfOtherTopics(job, topics, others)
     const manifest: Manifest = {
-      id,
-      createdAt,
-      cluster: { id: source.id, name: source.name },
-      selection,
-      topics,
+      ...head,
+      topics: asBeforeSwitch(topics, await readClosing(store)),
       omitted: omitted.length === 0 ? undefined : omitted,
+      isFrequent: frequent && true,
+      isFinal:
+        (wasClosed && omitted.length === 0 && topics.every(({ config }) => config.closed)) || undefined,
       ...access,
     }
-    if (!topics.flatMap(blocksOf).every(await storedBlocks(store)))
+    const isMarkFresh = performance.now() - startMs < MARK_RENEWAL_MS
+    if (!(isQuick && isMarkFresh) && !topics.flatMap(blocksOf).every(await storedBlocks(store)))
       throw new CommandError(EXIT.tryAgain, `Blocks were deleted from ${store.target} during the backup.`, {
         hint: 'Take the backup again.',
       })
+    await requireNoSuccessor(store)
     await writeManifest(store, manifest)
     const summary = backupSummary(manifest)
-    const pruned =
-      options.keep === undefined
-        ? { deletedBackups: [], freedBytes: 0 }
-        : await pruneBackups(job, summary, options.keep)
-    return { ...summary, writtenBytes: writer.writtenBytes, ...pruned }
+    const deletedBackups = keep === undefined ? [] : await pruneBackups(store, summary, keep, frequent?.known)
+    const freedBytes = keep === undefined || isQuick ? 0 : await deleteUnusedBlocks(job, id)
+    return { ...summary, writtenBytes: writer.writtenBytes, deletedBackups, freedBytes }
   })
+}
+
+/** The time of a new backup. It lies after those of the others even if this machine's clock is behind, because a restore takes the newest. */
+async function startTime({ store, reporter }: BackupJob): Promise<string> {
+  const nowMs = Date.now()
+  const second = secondOf(newBackupId(new Date(nowMs).toISOString()))
+  let timeMs = nowMs
+  for (const id of (await backupIds(store)).filter((each) => secondOf(each) >= second)) {
+    const otherMs = Date.parse((await readManifest(store, id).catch(unlessDamaged))?.createdAt ?? '')
+    if (otherMs - nowMs > CLOCK_SKEW_MS_MAX)
+      reporter.warn(
+        `The backup ${id} lies in the future, so a restore prefers it to this one. Correct the clock, or delete ${manifestFile(id)}.`,
+      )
+    else if (otherMs >= timeMs) timeMs = otherMs + 1
+  }
+  return new Date(timeMs).toISOString()
+}
+
+function asBeforeSwitch(topics: readonly SavedTopic[], { topicIds }: Closing): SavedTopic[] {
+  const ids = new Set(topicIds)
+  return topics.map((topic) =>
+    ids.has(topic.id) ? { ...topic, config: { ...topic.config, closed: false } } : topic,
+  )
 }
 
 /** Returns the names of the topics that the patterns leave out. Errors: `refused` if a pattern matches no topic. */
@@ -104,26 +160,24 @@ async function checkSelection(
   return names.filter((name) => !isTopicChosen(name, patterns))
 }
 
-/** For an incremental backup: each topic's partitions as last saved, by topic id, listing only the data files that can be reused. */
-async function latestPartitions(
-  { store }: BackupJob,
-  clusterId: string,
-  isFull: boolean,
-): Promise<Map<string, readonly SavedPartition[]>> {
-  const isStored = await storedBlocks(store)
-  const isKept = (block: RecordBlock) => !isFull && withSpans(block).every(isStored)
-  const latest = new Map<string, readonly SavedPartition[]>()
-  const times = new Map<string, string>()
-  await readCatalog(store, ({ cluster, topics, createdAt }) => {
-    for (const { id, partitions } of cluster.id === clusterId ? topics : []) {
-      if (createdAt < (times.get(id) ?? '')) continue
-      times.set(id, createdAt)
-      latest.set(
-        id,
-        partitions.map((each) => ({ ...each, blocks: each.blocks.filter(isKept) })),
-      )
+/** For an incremental backup: each topic as last saved, by its id, listing only the data files that can be reused. */
+async function latestTopics(
+  store: ObjectStore,
+  own: Pick<Manifest, 'cluster' | 'selection'>,
+  isKept: (block: Block) => boolean,
+): Promise<Map<string, SavedTopic>> {
+  const latest = new Map<string, SavedTopic>()
+  for await (const { manifest } of newestFirst(store)) {
+    if (manifest?.cluster.id !== own.cluster.id) continue
+    for (const topic of manifest.topics.filter(({ id }) => !latest.has(id))) {
+      const partitions = topic.partitions.map((each) => ({
+        ...each,
+        blocks: each.blocks.filter((block) => withSpans(block).every(isKept)),
+      }))
+      latest.set(topic.id, { ...topic, partitions })
     }
-  })
+    if (isSameSeries(manifest, own) && manifest.omitted === undefined) break
+  }
   return latest
 }
 

@@ -6,20 +6,24 @@ import { listTopics } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { mapConcurrently } from '../../base/collections.ts'
+import { groupBy, mapConcurrently } from '../../base/collections.ts'
+import { standbyStateOf } from '../../base/standby.ts'
 import { isTopicChosen } from './catalog.ts'
-import type { OmittedTopic, SavedPartition, SavedTopic } from './format.ts'
+import type { OmittedTopic, SavedTopic } from './format.ts'
 import { BLOCKS_AT_ONCE, type SavingJob } from './job.ts'
 import { saveSchedules, saveWorkers } from './save-lists.ts'
 import { PartitionSaver, ShortLogError, type IsDecided } from './save-records.ts'
+import { BoundsReader } from './bounds.ts'
 
 type LiveTopic = Schemas['TopicSummary']
 
 export interface CutJob extends SavingJob {
+  /** The id of the backup. */
+  readonly id: string
   /** The patterns of `--topics`. */
   readonly selection: readonly string[] | undefined
-  /** The partitions in the last backup, by topic id. */
-  readonly earlier: ReadonlyMap<string, readonly SavedPartition[]>
+  /** The topics in the last backup, by id. */
+  readonly earlier: ReadonlyMap<string, SavedTopic>
   /** The replication factor of a topic that was created without one. */
   readonly defaultFactor: number
 }
@@ -50,7 +54,12 @@ export async function chosenTopics(
   patterns: readonly string[] | undefined,
 ): Promise<LiveTopic[]> {
   const all = await listTopics(cluster, '', { consistency: 'linearizable' })
-  return all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
+  return all.filter(
+    (topic) =>
+      !isInternalTopic(topic.name) &&
+      standbyStateOf(topic) === undefined &&
+      isTopicChosen(topic.name, patterns),
+  )
 }
 
 /**
@@ -128,15 +137,17 @@ class Cut {
     const known = await this.#topics()
     const schedules = await this.#ofEach(known, saveSchedules)
     for (const sources of this.#inTurns(known, isFirst).toReversed())
-      await this.#each(sources, LOOKUPS_MAX, (saver) => saver.beforeCut())
+      await this.#lookUp(sources, (saver) => saver.beforeCut())
     const isDecided = await readDecided(job.cluster)
     const live = await this.#topics()
     const turns = this.#inTurns(live, isFirst)
     job.reporter.begin(turns.flat().reduce((sum, { saver }) => sum + saver.offsetCount, 0))
     for (const sources of turns) {
-      await this.#each(sources, LOOKUPS_MAX, (saver) => saver.afterCut(isDecided))
+      await this.#lookUp(sources, (saver) => saver.afterCut(isDecided))
       const urgentFirst = sources.toSorted((a, b) => Number(b.saver.isUrgent) - Number(a.saver.isUrgent))
-      await this.#each(urgentFirst, BLOCKS_AT_ONCE, (saver) => saver.save())
+      await mapConcurrently(urgentFirst, BLOCKS_AT_ONCE, ({ topic, saver }) =>
+        this.#unlessUnreadable(topic, saver.name, () => saver.save()),
+      )
     }
     // Compare topic ids at the end. Requests use the topic's name, so they also succeed if it was deleted and created again.
     const remaining = new Set((await this.#topics()).map(({ id }) => id))
@@ -147,9 +158,11 @@ class Cut {
       .map(({ name, id, terms, config, replicationFactor: factor }) => {
         if (this.#failures.has(id)) throw this.#failures.get(id)
         const { groups = [], webhooks = [], deadLetterTopics = [] } = workers.get(id) ?? {}
+        const hasOnlyGrown = this.saversOf(id).every((saver) => saver.hasOnlyGrown())
         return {
           name,
           id,
+          lineage: (hasOnlyGrown ? job.earlier.get(id)?.lineage : undefined) ?? job.id,
           terms,
           config,
           replicationFactor: factor === job.defaultFactor ? undefined : factor,
@@ -179,9 +192,10 @@ class Cut {
   #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Source[][] {
     const sources = topics.flatMap((topic) => {
       const savers = this.#savers.get(topic.id) ?? []
-      const earlier = this.#job.earlier.get(topic.id)
+      const earlier = this.#job.earlier.get(topic.id)?.partitions
+      const source = { topic, bounds: new BoundsReader(this.#job.cluster, topic) }
       while (savers.length < topic.partitionCount)
-        savers.push(new PartitionSaver(this.#job, topic, savers.length, earlier?.[savers.length]))
+        savers.push(new PartitionSaver(this.#job, source, savers.length, earlier?.[savers.length]))
       this.#savers.set(topic.id, savers)
       return savers.map((saver) => ({ topic, saver }))
     })
@@ -196,19 +210,29 @@ class Cut {
     return new Map(topics.map(({ id }, index) => [id, lists[index]]))
   }
 
-  async #each(sources: readonly Source[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
-    await mapConcurrently(sources, countMax, async ({ topic, saver }) => {
-      try {
-        if (!this.unreadable.has(topic.id)) await this.#unlessDeleted(topic, () => step(saver))
-      } catch (error) {
-        if (!isProblemWith(error, ...UNREADABLE_CODES)) throw error
-        this.unreadable.set(topic.id, {
-          name: topic.name,
-          reason: `${saver.name} could not be read. ${error.message}`,
-          error,
-        })
-      }
-    })
+  /** The partitions of a topic take the step together, so that they share their requests for bounds. */
+  async #lookUp(sources: readonly Source[], step: (saver: PartitionSaver) => Promise<void>): Promise<void> {
+    await mapConcurrently(
+      groupBy(sources, ({ topic }) => topic),
+      LOOKUPS_MAX,
+      ([topic, own]) =>
+        this.#unlessUnreadable(topic, 'A partition', () =>
+          mapConcurrently(own, own.length, ({ saver }) => step(saver)),
+        ),
+    )
+  }
+
+  async #unlessUnreadable(topic: LiveTopic, part: string, work: () => Promise<unknown>): Promise<void> {
+    try {
+      if (!this.unreadable.has(topic.id)) await this.#unlessDeleted(topic, work)
+    } catch (error) {
+      if (!isProblemWith(error, ...UNREADABLE_CODES)) throw error
+      this.unreadable.set(topic.id, {
+        name: topic.name,
+        reason: `${part} could not be read. ${error.message}`,
+        error,
+      })
+    }
   }
 
   async #unlessDeleted<Result>({ id }: LiveTopic, work: () => Promise<Result>): Promise<Result | undefined> {

@@ -5,6 +5,7 @@ import { gunzip, gzip } from 'node:zlib'
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { jsonFieldsOf } from '../../base/json.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
+import { groupBy } from '../../base/collections.ts'
 import type { BlockBuilder } from '../../services/log/blocks/block.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
@@ -35,7 +36,7 @@ export interface RecordBlock extends Block {
 }
 
 export interface SavedPartition {
-  /** The blocks cover exactly the offsets from `start` up to `end`. */
+  /** The blocks cover the offsets from `start` up to `end`. In a frequent backup, the first one may also have trimmed records. */
   readonly start: number
   readonly end: number
   readonly blocks: readonly RecordBlock[]
@@ -54,6 +55,11 @@ export const LIST_NAMES = ['groups', 'schedules', 'webhooks'] as const
 export type ListName = (typeof LIST_NAMES)[number]
 
 export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'terms' | 'config'> {
+  /**
+   * The id of the first backup since which the topic has only grown and been trimmed. Backups of one lineage have the same record at each
+   * offset, apart from their gaps for open transactions.
+   */
+  readonly lineage: string
   /** Undefined if the topic had the cluster's default. */
   readonly replicationFactor: number | undefined
   readonly partitions: readonly SavedPartition[]
@@ -85,6 +91,10 @@ export interface Manifest extends SavedAccess {
   readonly topics: readonly SavedTopic[]
   /** Undefined if the backup is complete. */
   readonly omitted?: readonly OmittedTopic[] | undefined
+  /** It was taken with `--every`. `--keep` counts such backups apart from the others. */
+  readonly isFrequent?: true | undefined
+  /** `--close` had closed all its topics before it began, so it has every record that the source has confirmed. */
+  readonly isFinal?: true | undefined
 }
 
 const FORMAT = 1
@@ -143,6 +153,32 @@ export async function readManifest(store: ObjectStore, id: string): Promise<Mani
   return backup
 }
 
+/** The part of an id that tells the time. Ids sort by time only to the second. */
+export function secondOf(id: string): string {
+  return id.slice(0, -6)
+}
+
+/** Reads the backups of a target, as far back as the caller goes. A damaged one has no `manifest`. */
+export async function* newestFirst(
+  store: ObjectStore,
+): AsyncGenerator<{ readonly id: string; readonly manifest?: Manifest }> {
+  for (const ids of groupBy((await backupIds(store)).toReversed(), secondOf).values()) {
+    const intact: Manifest[] = []
+    for (const id of ids) {
+      const manifest = await readManifest(store, id).catch((error: unknown) => unlessDamaged(error) ?? null)
+      if (manifest === null) yield { id }
+      else if (manifest !== undefined) intact.push(manifest)
+    }
+    for (const manifest of intact.toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt)))
+      yield { id: manifest.id, manifest }
+  }
+}
+
+/** For `catch`: ignores a DamagedBackupError. */
+export function unlessDamaged(error: unknown): undefined {
+  if (!(error instanceof DamagedBackupError)) throw error
+}
+
 /** Validates the parsed content of a backup file against its schema. Throws DamagedBackupError if it does not match. */
 export async function checkShape(
   file: string,
@@ -156,6 +192,11 @@ export async function checkShape(
 
 export function blocksOf({ partitions, lists }: SavedTopic): Block[] {
   return [...partitions.flatMap(({ blocks }) => blocks.flatMap(withSpans)), ...Object.values(lists).flat()]
+}
+
+/** How many records a block has from `start` on. If it has both gaps and trimmed records, this is an upper bound. */
+export function countFrom({ count, next }: RecordBlock, start: number): number {
+  return Math.min(count, next - start)
 }
 
 export function withSpans(block: RecordBlock): Block[] {

@@ -28,6 +28,8 @@ export interface BackupJob {
 export interface SavingJob extends BackupJob {
   readonly writer: BlockWriter
   readonly createdAt: string
+  /** Whether a block may be reused although some of its records were trimmed. */
+  readonly keepsTrimmed: boolean
   /** How long the backup waits for a partition to learn the outcome of a transaction. */
   readonly markerTimeoutMs: number
 }

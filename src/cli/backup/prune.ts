@@ -1,8 +1,16 @@
 // Deletes old backups and unused blocks, without harming a backup that is running. DESIGN.md gives the argument.
 import { mapConcurrently } from '../../base/collections.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
-import { readCatalog, type BackupSummary } from './catalog.ts'
-import { BLOCK_FILE, blocksOf, manifestFile, MARK_FILE } from './format.ts'
+import { backupSummary, readCatalog, type BackupSummary } from './catalog.ts'
+import {
+  unlessDamaged,
+  readManifest,
+  backupIds,
+  BLOCK_FILE,
+  blocksOf,
+  manifestFile,
+  MARK_FILE,
+} from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 
 export interface Pruned {
@@ -10,7 +18,7 @@ export interface Pruned {
   readonly freedBytes: number
 }
 
-const MARK_RENEWAL_MS = 5 * 60_000
+export const MARK_RENEWAL_MS = 5 * 60_000
 /** A `running/ID` file, which marks a backup in progress, expires after this long without renewal: its backup was killed. */
 const MARK_LIFE_MS = 60 * 60_000
 
@@ -42,27 +50,41 @@ export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' |
 
 /**
  * Deletes old backups of the same cluster and `--topics`, leaving `keep` including the new one, `own`. It also spares any that began later,
- * and the newest backup of each topic that `own` could not save. Call it within `whileMarked`.
+ * the newest complete one, and the newest backup of each topic that `own` could not save. Returns the ids of the deleted ones.
+ * `known` caches the summaries between calls.
  */
-export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: number): Promise<Pruned> {
-  const { backups } = await readCatalog(job.store)
-  const series = backups.filter((each) => isSameSeries(each, own)).toReversed()
+export async function pruneBackups(
+  store: ObjectStore,
+  own: BackupSummary,
+  keep: number,
+  known = new Map<string, BackupSummary>(),
+): Promise<string[]> {
+  const ids = new Set(await backupIds(store))
+  for (const id of known.set(own.id, own).keys()) if (!ids.has(id)) known.delete(id)
+  for (const id of ids) {
+    const manifest = known.has(id) ? undefined : await readManifest(store, id).catch(unlessDamaged)
+    if (manifest !== undefined) known.set(id, backupSummary(manifest))
+  }
+  // Frequent backups would otherwise push a month of daily ones out within minutes.
+  const series = [...known.values()]
+    .filter((each) => isSameSeries(each, own) && each.isFrequent === own.isFrequent)
+    .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))
   const ownIndex = series.findIndex(({ id }) => id === own.id)
   const lastCopies = new Set(
     own.omitted?.map(({ name }) => series.find(({ topics }) => topics.some((topic) => topic.name === name))),
-  )
+  ).add(series.find(({ omitted }) => omitted === undefined))
   // Delete only backups older than this one, and none if this one is gone. Otherwise concurrent backups could delete each other.
   const older = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
   const deletedBackups = older.filter((each) => !lastCopies.has(each)).map(({ id }) => id)
-  for (const id of deletedBackups) await job.store.remove(manifestFile(id))
-  return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
+  for (const id of deletedBackups) await store.remove(manifestFile(id))
+  return deletedBackups
 }
 
 /**
  * Deletes the data files that no backup uses. It must list the data files first, then the running backups, then the manifests. In that
- * order, a concurrent backup that wrote a listed file is seen either as running or by its manifest.
+ * order, a concurrent backup that wrote a listed file is seen either as running or by its manifest. Call it within `whileMarked`.
  */
-async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
+export async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
   const blocks = (await store.list('blocks')).filter(({ name }) => BLOCK_FILE.test(name))
   // Rewrite this backup's in-progress file: its modification time then gives the current time by the store's clock.
   await putMark(store, ownId)

@@ -1,11 +1,12 @@
 // Copies the records of one partition from its blocks into a cluster.
-import type { Schemas } from 'synod-client/internal/tools-api'
 import { COPY_SEGMENTS_MAX, COPY_TYPE, type Segment } from '../../services/log/port/copy.ts'
 import { segmentsWithout } from '../../services/log/records/segments.ts'
-import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
 import { readRecordBlock, readSpans } from './checks.ts'
 import type { BackupJob } from './job.ts'
 import type { CutPartition } from './until.ts'
+import type { PartitionBounds } from './bounds.ts'
+import { countFrom } from './format.ts'
 
 export interface PartitionName {
   readonly topic: string
@@ -16,12 +17,10 @@ export const COPY = '/v1/topics/{topic}/partitions/{partition}/copy'
 /** The size at which a restore splits its requests, because proxies often limit the size of a request. */
 const REQUEST_BYTES = 1024 * 1024
 
-export function readBounds(
-  { api }: ClusterClient,
-  path: PartitionName,
-  history?: string,
-): Promise<Schemas['CopyBounds']> {
-  return dataOf(api.GET(`${COPY}/bounds`, { params: { path, query: given({ history }) } }))
+/** A partition of the cluster, with the bounds that it had before this run. */
+export interface Destination extends Pick<PartitionBounds, 'logStart' | 'end'> {
+  readonly path: PartitionName
+  readonly topicId: string
 }
 
 /**
@@ -30,26 +29,26 @@ export function readBounds(
  */
 export async function restorePartition(
   { cluster, store, codec, reporter }: BackupJob,
-  path: PartitionName,
+  { path, topicId, logStart, end }: Destination,
   { start, blocks, isLeftOut }: CutPartition,
   until: string | undefined,
 ): Promise<number> {
-  const post = (bytes: Uint8Array, query: object) => {
+  const post = (bytes: Uint8Array) => {
+    const query = given({ topicId, start, before: until })
     const body = { body: '', bodySerializer: () => bytes, headers: { 'content-type': COPY_TYPE } }
     return dataOf(cluster.api.POST(COPY, { params: { path, query }, ...body }))
   }
-  let { end } = await readBounds(cluster, path)
-  if (end < start) end = (await post(new Uint8Array(), { start })).nextOffset
+  if (logStart < start) await post(new Uint8Array())
   let storedCount = 0
   for (const block of blocks) {
     if (block.next <= end) {
-      storedCount += block.count
+      storedCount += countFrom(block, start)
       reporter.advance(block.plainBytes, block.count)
       continue
     }
     const gaps = until === undefined ? [] : (await readSpans(store, block)).filter(isLeftOut!)
     for (const bytes of requestsOf(segmentsWithout(await readRecordBlock({ store, codec }, block), gaps))) {
-      const { recordCount, isCut } = await post(bytes, given({ before: until }))
+      const { recordCount, isCut } = await post(bytes)
       storedCount += recordCount
       reporter.advance(bytes.length, recordCount)
       if (isCut) return storedCount

@@ -7,10 +7,11 @@ import { durationText } from '../../base/time/duration.ts'
 import { isCompacted, leaderDomainsOf } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
-import { dataOf } from '../client/cluster-client.ts'
+import { type ClusterClient, dataOf } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { mapConcurrently } from '../../base/collections.ts'
+import { isStandbyCopy, belongsToStandby } from '../../base/standby.ts'
 import { namesText } from '../process/text.ts'
 import { contentsOf, isTopicChosen } from './catalog.ts'
 import { readList, topicProblem } from './checks.ts'
@@ -38,9 +39,11 @@ export interface RestoreSpec {
   readonly schedules?: boolean | undefined
   /** False turns the archive of the topics off. */
   readonly archive?: boolean | undefined
+  /** The restore completes the copies of a standby. */
+  readonly promote?: boolean | undefined
 }
 
-export interface PlannedTopic {
+export interface TopicToFill {
   readonly saved: SavedTopic
   /** The topic's name in the cluster. */
   readonly name: string
@@ -49,12 +52,18 @@ export interface PlannedTopic {
   readonly config: Schemas['TopicConfig']
   /** The value of the topic's `origin` setting until the restore completes. It names the source of the records. */
   readonly origin: string
-  /** Maps the names of dead-letter topics in the backup to those in the cluster. A group loses a dead-letter topic that is not listed. */
-  readonly deadLetterTopics: ReadonlyMap<string, string>
   /** Why this topic cannot be restored. The other topics are not affected. */
   readonly error: CommandError | undefined
-  /** The topic's state in the cluster. An interrupted restore may have `created` or `finished` it. `taken`: another topic has its name. */
-  readonly state: 'missing' | 'created' | 'finished' | 'taken'
+}
+
+export interface PlannedTopic extends TopicToFill {
+  /** Maps the names of dead-letter topics in the backup to those in the cluster. A group loses a dead-letter topic that is not listed. */
+  readonly deadLetterTopics: ReadonlyMap<string, string>
+  /**
+   * The topic's state in the cluster. An interrupted restore may have `created` or `finished` it, and a standby has `followed` it.
+   * `taken`: another topic has its name.
+   */
+  readonly state: 'missing' | 'followed' | 'created' | 'finished' | 'taken'
 }
 
 export interface RestorePlan {
@@ -82,18 +91,12 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   const listed = await listTopics(job.cluster, '', { consistency: 'linearizable' })
   const existing = new Map(listed.map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
-  checkAnyLeft(wanted, existing)
-  const states = statesOf(wanted, existing, until)
+  if (spec.promote !== true) checkAnyLeft(wanted, existing)
+  const states = statesOf(wanted, existing, spec)
   const planned = new Set(saved.filter((_, index) => states[index] !== 'taken').map(({ name }) => name))
-  const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
-  if ((spec.replicationFactor ?? 0) > brokerCount)
-    throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
-      code: 'not-enough-brokers',
-      hint: 'Lower --replication-factor, or leave it out.',
-    })
-  const { items: brokers } = await dataOf(job.cluster.api.GET('/v1/brokers'))
-  const isDomain = (name: string): boolean => brokers.some(({ failureDomain }) => failureDomain === name)
-  const isStored = await storedBlocks(job.store)
+  const fit = await fitterFor(job.cluster, spec)
+  // A promotion checks only the blocks that the standby lacks.
+  const isStored = spec.promote === true ? () => true : await storedBlocks(job.store)
   const errors = await mapConcurrently(saved, BLOCKS_AT_ONCE, async (topic) =>
     planned.has(topic.name) ? errorOf(job, topic, isStored) : takenError(existing.get(nameOf(topic.name))!),
   )
@@ -103,19 +106,6 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
     spec,
   )
   const topics = saved.map((topic, index) => {
-    const wanted = spec.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
-    const replicationFactor = Math.min(wanted, brokerCount)
-    const { minInSync, retentionMs } = topic.config
-    const config = {
-      ...topic.config,
-      minInSync:
-        minInSync !== null && minInSync >= majority(replicationFactor)
-          ? Math.min(minInSync, replicationFactor)
-          : null,
-      retentionMs: spec.retention === 'off' ? null : retentionMs,
-      archive: topic.config.archive && spec.archive !== false,
-      leaderDomains: leaderDomainsOf(topic.config).filter(isDomain).join() || null,
-    }
     const [state, error] = [states[index]!, errors[index]]
     const isDue = state !== 'finished' && error === undefined
     const deadLetterTopics = isDue ? planDeadLetters(job, topic, { nameOf, planned, existing }) : new Map()
@@ -123,8 +113,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
     return {
       saved: topic,
       name,
-      replicationFactor,
-      config,
+      ...fit(topic, state === 'taken' ? undefined : existing.get(name)),
       origin: originOf(topic),
       deadLetterTopics,
       error,
@@ -134,6 +123,34 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   await checkArchive(job, topics)
   warnOfDifferences(job, topics, backup, spec)
   return { options, until, topics }
+}
+
+/** Returns a function that adapts a saved topic to this cluster. A topic that has `begun` to be filled keeps its number of replicas. */
+export async function fitterFor(cluster: ClusterClient, spec: RestoreSpec) {
+  const { brokerCount } = await dataOf(cluster.api.GET('/v1/cluster'))
+  if ((spec.replicationFactor ?? 0) > brokerCount)
+    throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
+      code: 'not-enough-brokers',
+      hint: 'Lower --replication-factor, or leave it out.',
+    })
+  const { items: brokers } = await dataOf(cluster.api.GET('/v1/brokers'))
+  const isDomain = (name: string): boolean => brokers.some(({ failureDomain }) => failureDomain === name)
+  return (topic: SavedTopic, begun: Schemas['TopicSummary'] | undefined) => {
+    const wanted = spec.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
+    const replicationFactor = begun?.replicationFactor ?? Math.min(wanted, brokerCount)
+    const { minInSync, retentionMs } = topic.config
+    const config = {
+      ...topic.config,
+      minInSync:
+        minInSync !== null && minInSync >= majority(replicationFactor)
+          ? Math.min(minInSync, replicationFactor)
+          : null,
+      retentionMs: spec.retention === 'off' ? null : retentionMs,
+      ...(topic.config.archive && spec.archive === false && { archive: false, retentionBytes: null }),
+      leaderDomains: leaderDomainsOf(topic.config).filter(isDomain).join() || null,
+    }
+    return { replicationFactor, config }
+  }
 }
 
 /** Why the topic cannot be restored, if anything prevents it. Reads its groups, schedules and webhooks, but not its records. */
@@ -175,12 +192,13 @@ type ExistingTopics = ReadonlyMap<string, Schemas['TopicSummary']>
 function statesOf(
   wanted: readonly WantedTopic[],
   existing: ExistingTopics,
-  until: string | undefined,
+  { until, promote }: RestoreSpec,
 ): PlannedTopic['state'][] {
   const isInterrupted = wanted.some(({ name, origin }) => existing.get(name)?.config.origin === origin)
   return wanted.map(({ saved, name, origin }) => {
     const topic = existing.get(name)
     if (topic === undefined) return 'missing'
+    if (promote === true && isStandbyCopy(topic)) return 'followed'
     if (topic.config.origin !== null) return topic.config.origin === origin ? 'created' : 'taken'
     const ends = restoredEnds(topic, saved)
     const isFinished =
@@ -200,7 +218,12 @@ function checkAnyLeft(wanted: readonly WantedTopic[], existing: ExistingTopics):
   })
 }
 
-function takenError({ config: { origin } }: Schemas['TopicSummary']): CommandError {
+export function takenError(topic: Pick<Schemas['TopicSummary'], 'name' | 'config'>): CommandError {
+  const { origin } = topic.config
+  if (belongsToStandby(topic))
+    return new CommandError(EXIT.refused, 'The cluster is a standby, and uses that name already.', {
+      hint: 'Add --promote to complete its copies, or --rename OLD=NEW to restore next to them.',
+    })
   if (origin === null)
     return new CommandError(EXIT.refused, 'The cluster already has a topic of that name.', {
       hint: TAKEN_HINT,
@@ -263,7 +286,9 @@ function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, s
 
 /** Fails if topics need an archive that the cluster cannot give them. Once it has one, its brokers have proven that they share a target. */
 async function checkArchive({ cluster }: BackupJob, topics: readonly PlannedTopic[]): Promise<void> {
-  const needy = topics.filter(({ config, state, error }) => config.archive && state === 'missing' && !error)
+  const needy = topics.filter(
+    ({ config, state, error }) => config.archive && (state === 'missing' || state === 'followed') && !error,
+  )
   if (needy.length === 0) return
   // A caller without the grant `observe` learns it when the topic is refused.
   const archive = await dataOf(cluster.api.GET('/v1/archive')).catch((error: unknown) => {
@@ -305,9 +330,9 @@ function warnOfDifferences(
     (names) => `leaderDomains of ${names} loses the failure domains that this cluster does not have.`,
   )
   warn(
-    ({ saved, config }) => config.archive !== saved.config.archive && config.retentionBytes !== null,
+    ({ saved, config }) => config.retentionBytes !== saved.config.retentionBytes,
     (names) =>
-      `Without an archive, retentionBytes of ${names} counts the larger size on disk, and may delete restored records.`,
+      `retentionBytes of ${names} is removed. Without an archive, it would count the larger size on disk, and delete restored records.`,
   )
   warn(
     ({ saved }) => saved.config.origin !== null,

@@ -1,15 +1,17 @@
 import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
-import { createOnly, resolveOffset } from '../client/calls.ts'
+import { resolveOffset } from '../client/calls.ts'
 import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError } from '../process/errors.ts'
 import { mapConcurrently } from '../../base/collections.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from './job.ts'
-import { readBounds, restorePartition } from './records.ts'
-import { retentionMsOf, type PlannedTopic, type RestorePlan } from './restore-plan.ts'
+import { restorePartition } from './records.ts'
+import { type TopicToFill, retentionMsOf, type PlannedTopic, type RestorePlan } from './restore-plan.ts'
 import { restoreLists } from './topic-lists.ts'
+import { readTopicBounds } from './bounds.ts'
+import { prepareCopy } from './topics.ts'
 
 export interface RestoredTopic extends Omit<TopicContents, 'bytes'> {
   /** The topic's name in the backup. */
@@ -28,17 +30,25 @@ export interface RestoreOutcome {
   readonly failed: readonly FailedTopic[]
 }
 
+/** Makes sure that the cluster has the topic, read-only, and returns its id. */
+type Prepare = (topic: TopicToFill) => Promise<string>
+
+interface FilledTopic {
+  readonly id: string
+  recordCount: number
+}
+
 const TOPIC = '/v1/topics/{topic}'
 /** After this many temporary failures in a row, the cluster is probably down. Each further topic would only wait for the same error. */
 const FAILURES_IN_A_ROW_MAX = 2 * BLOCKS_AT_ONCE
 
 /** Tracks failures by topic, so that one failed topic does not stop the others. */
 class TopicFailures {
-  readonly #errors = new Map<PlannedTopic, CommandError>()
+  readonly #errors = new Map<TopicToFill, CommandError>()
   #inARow: CommandError[] = []
 
   /** Skips the work if the topic has failed. */
-  async attempt<Result>(topic: PlannedTopic, work: () => Promise<Result>): Promise<Result | undefined> {
+  async attempt<Result>(topic: TopicToFill, work: () => Promise<Result>): Promise<Result | undefined> {
     if (this.of(topic) !== undefined) return undefined
     try {
       if (this.#inARow.length >= FAILURES_IN_A_ROW_MAX) throw this.#inARow[0]
@@ -53,8 +63,15 @@ class TopicFailures {
     }
   }
 
-  of(topic: PlannedTopic): CommandError | undefined {
+  of(topic: TopicToFill): CommandError | undefined {
     return topic.error ?? this.#errors.get(topic)
+  }
+
+  among(topics: readonly TopicToFill[]): FailedTopic[] {
+    return topics.flatMap((topic) => {
+      const error = this.of(topic)
+      return error === undefined ? [] : { name: topic.name, error }
+    })
   }
 }
 
@@ -62,22 +79,19 @@ class TopicFailures {
  * Creates the topics read-only, fills them, and makes the complete ones writable. Each step can be repeated, and the topics themselves show
  * how far a restore has come.
  */
-export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
-  const failures = new TopicFailures()
+export async function restoreTopics(
+  job: RestoringJob,
+  plan: RestorePlan,
+  prepare: Prepare = (topic) => prepareCopy(job.cluster, topic),
+): Promise<RestoreOutcome> {
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
-  // Create all topics before filling any, so that no producer can auto-create a topic with one of their names meanwhile.
-  await mapConcurrently(
-    unfinished.filter(({ state }) => state === 'missing'),
-    BLOCKS_AT_ONCE,
-    (topic) => failures.attempt(topic, () => createReadOnly(job, topic)),
-  )
-  const storedCounts = await restoreRecords(job, unfinished, plan.until, failures)
+  const { filled, failures } = await fillTopics(job, unfinished, prepare, plan.until)
   const restored = await mapConcurrently(unfinished, BLOCKS_AT_ONCE, (topic) =>
-    failures.attempt(topic, () => complete(job, topic, storedCounts.get(topic.name)!, plan.until)),
+    failures.attempt(topic, () => complete(job, topic, filled.get(topic)!, plan.until)),
   )
   return {
     restored: restored.filter((each) => each !== undefined),
-    failed: failedAmong(unfinished, failures),
+    failed: failures.among(unfinished),
   }
 }
 
@@ -86,36 +100,22 @@ export function expectedOutcome({ topics }: RestorePlan): RestoreOutcome {
   const unfinished = topics.filter(({ state }) => state !== 'finished')
   return {
     restored: unfinished.filter(({ error }) => error === undefined).map(whenRestored),
-    failed: failedAmong(unfinished, new TopicFailures()),
+    failed: new TopicFailures().among(unfinished),
   }
-}
-
-function failedAmong(topics: readonly PlannedTopic[], failures: TopicFailures): FailedTopic[] {
-  return topics.flatMap((topic) => {
-    const error = failures.of(topic)
-    return error === undefined ? [] : { name: topic.name, error }
-  })
-}
-
-async function createReadOnly({ cluster }: BackupJob, planned: PlannedTopic): Promise<void> {
-  const { name: topic, saved, replicationFactor, config, origin } = planned
-  const readOnly = { ...config, origin, closed: false }
-  const body = { partitions: saved.partitions.length, replicationFactor, config: readOnly }
-  await createOnly((headers) => cluster.api.PUT(TOPIC, { params: { path: { topic } }, headers, body }))
 }
 
 /** Restores the groups, schedules and webhooks of a topic whose records are stored, and makes it writable. */
 async function complete(
   job: RestoringJob,
   topic: PlannedTopic,
-  recordCount: number,
+  { id, recordCount }: FilledTopic,
   until: string | undefined,
 ): Promise<RestoredTopic> {
   const { api } = job.cluster
   const params = { path: { topic: topic.name } }
   await api.POST(`${TOPIC}/terms`, { params, body: { inherited: topic.saved.terms } })
   const listCounts = await restoreLists(job, topic)
-  await warnOfExpiry(job, topic)
+  await warnOfExpiry(job, topic, id)
   const whole = whenRestored(topic)
   if (recordCount === 0 && whole.recordCount > 0)
     job.reporter.warn(`${topic.name} is empty, because the backup has no record of it from before ${until}.`)
@@ -130,47 +130,58 @@ function whenRestored({ saved, name, replicationFactor }: PlannedTopic): Restore
   return { ...contents, name, formerName: saved.name, replicationFactor }
 }
 
-async function restoreRecords(
+/** Stores the records that the topics lack, and leaves them read-only. */
+export async function fillTopics(
   job: BackupJob,
-  topics: readonly PlannedTopic[],
-  until: string | undefined,
-  failures: TopicFailures,
-): Promise<Map<string, number>> {
-  const tasks = topics
-    .filter((topic) => failures.of(topic) === undefined)
-    .flatMap((topic) =>
-      topic.saved.partitions.map((saved, partition) => ({
+  topics: readonly TopicToFill[],
+  prepare: Prepare,
+  until?: string,
+) {
+  const failures = new TopicFailures()
+  const filled = new Map<TopicToFill, FilledTopic>()
+  // Create all topics before filling any, so that no producer can auto-create a topic with one of their names meanwhile.
+  await mapConcurrently(topics, BLOCKS_AT_ONCE, (topic) =>
+    failures.attempt(topic, async () => filled.set(topic, { id: await prepare(topic), recordCount: 0 })),
+  )
+  const tasksByTopic = await mapConcurrently(topics, BLOCKS_AT_ONCE, (topic) =>
+    failures.attempt(topic, async () => {
+      const { name, saved } = topic
+      const { id } = filled.get(topic)!
+      const bounds = await readTopicBounds(job.cluster, { name, id }, saved.partitions.length)
+      return bounds.map(({ logStart, end }, partition) => ({
         topic,
-        path: { topic: topic.name, partition },
-        saved,
-      })),
-    )
+        destination: { path: { topic: name, partition }, topicId: id, logStart, end },
+        saved: saved.partitions[partition]!,
+      }))
+    }),
+  )
+  const tasks = tasksByTopic.flatMap((own) => own ?? [])
   job.reporter.begin(
     totalOf(
       tasks.flatMap(({ saved }) => saved.blocks),
       'plainBytes',
     ),
   )
-  const counts = new Map<string, number>()
-  await mapConcurrently(tasks, BLOCKS_AT_ONCE, async ({ topic, path, saved }) => {
-    const count = await failures.attempt(topic, () => restorePartition(job, path, saved, until))
-    counts.set(path.topic, (count ?? 0) + (counts.get(path.topic) ?? 0))
+  await mapConcurrently(tasks, BLOCKS_AT_ONCE, async ({ topic, destination, saved }) => {
+    const count = await failures.attempt(topic, () => restorePartition(job, destination, saved, until))
+    filled.get(topic)!.recordCount += count ?? 0
   })
-  return counts
+  return { filled, failures }
 }
 
 /** Warns about restored records that retention will delete as soon as the restore ends, because they keep their original times. */
 async function warnOfExpiry(
   { cluster, reporter }: BackupJob,
   { name, saved, config }: PlannedTopic,
+  id: string,
 ): Promise<void> {
   const retentionMs = retentionMsOf(config)
   if (retentionMs > Date.now()) return
   const at = new Date(Date.now() - retentionMs).toISOString()
   let count = 0
-  for (const partition of saved.partitions.keys()) {
+  const bounds = await readTopicBounds(cluster, { name, id }, saved.partitions.length)
+  for (const [partition, { logStart }] of bounds.entries()) {
     const path = { topic: name, partition }
-    const { logStart } = await readBounds(cluster, path)
     count += (await resolveOffset(cluster, path, { at, consistency: 'linearizable' })) - logStart
   }
   if (count > 0)

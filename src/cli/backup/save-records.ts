@@ -6,16 +6,15 @@ import { isCompacted } from '../../base/topic-settings.ts'
 import { BlockBuilder } from '../../services/log/blocks/block.ts'
 import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
 import { transactionName, type TransactionRef } from '../../services/log/port/transaction.ts'
-import { segmentsWithout } from '../../services/log/records/segments.ts'
+import { segmentsBetween, segmentsWithout } from '../../services/log/records/segments.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
+import type { BoundsReader, PartitionBounds as Bounds } from './bounds.ts'
 import type { RecordBlock, SavedPartition } from './format.ts'
 import type { SavingJob } from './job.ts'
-import { COPY, readBounds, type PartitionName } from './records.ts'
-
-type Bounds = Schemas['CopyBounds']
+import { COPY, type PartitionName } from './records.ts'
 
 /** Whether a transaction had been decided at the moment of the backup's snapshot. Partitions hide the aborted ones themselves. */
 export type IsDecided = (producerId: number, serial: number) => boolean
@@ -31,8 +30,9 @@ const UNBORN: Bounds = {
   open: [],
 }
 const BLOCK_BYTES = 8 * 1024 * 1024
-/** If the previous backup's last block is below this size, it is rewritten with the new records, so that tiny files do not pile up. */
+/** Blocks below this size are merged, so that tiny files do not pile up. */
 const SHORT_BLOCK_BYTES = 1024 * 1024
+const MERGE_FACTOR = 8
 const CATCH_UPS_MAX = 10
 const MARKER_POLL_MS = 50
 const LOST_HISTORY = 'lost the end of its log'
@@ -57,6 +57,12 @@ export class PartitionSaver {
   readonly #job: SavingJob
   readonly #topic: Schemas['TopicSummary']
   readonly #path: PartitionName
+  readonly #bounds: BoundsReader
+  /** The partition in the previous backup, and whether the log has grown from that. Undefined if the log cannot tell. */
+  readonly #earlier: SavedPartition | undefined
+  #hasEarlierHistory: boolean | undefined
+  /** Whether records were read since the latest bounds. */
+  #hasRead = false
   /** When this backup began to collect the blocks in `saved`, by the monotonic clock. */
   #sinceMs: number | undefined
   #before: Bounds | undefined
@@ -67,14 +73,15 @@ export class PartitionSaver {
 
   constructor(
     job: SavingJob,
-    topic: Schemas['TopicSummary'],
+    { topic, bounds }: { readonly topic: Schemas['TopicSummary']; readonly bounds: BoundsReader },
     partition: number,
     earlier: SavedPartition | undefined,
   ) {
     this.#job = job
     this.#topic = topic
     this.#path = { topic: topic.name, partition }
-    this.saved = earlier
+    this.#bounds = bounds
+    this.saved = this.#earlier = earlier
   }
 
   get name(): string {
@@ -109,7 +116,8 @@ export class PartitionSaver {
     const bounds =
       (this.#before =
       this.#latest =
-        await readBounds(this.#job.cluster, this.#path, saved?.history))
+        await this.#bounds.read(this.#path.partition, saved?.history))
+    if (saved === this.#earlier) this.#hasEarlierHistory = bounds.hasHistory
     const isOwn = this.#sinceMs !== undefined
     const isReusable = isOwn
       ? bounds.hasHistory !== false
@@ -123,7 +131,7 @@ export class PartitionSaver {
     if (saved.archived === undefined) return false
     const { history, below } = saved.archived
     this.saved = { ...saved, blocks: saved.blocks.filter(({ next }) => next <= below) }
-    return (await readBounds(this.#job.cluster, this.#path, history)).hasHistory === true
+    return (await this.#bounds.read(this.#path.partition, history)).hasHistory === true
   }
 
   /** Waits until the partition has the markers of all transactions in the snapshot. On timeout, fails with exit code `tryAgain`. */
@@ -145,11 +153,8 @@ export class PartitionSaver {
     this.#start = before.logStart
     this.#blocks = []
     const end = await this.#endOfCut()
-    const isWorthKeeping = ({ next, plainBytes, isPartial }: RecordBlock) =>
-      isPartial !== true &&
-      next <= end &&
-      (next < old!.end || next === end || plainBytes >= SHORT_BLOCK_BYTES)
-    await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
+    const reusable = old?.blocks.filter(({ next, isPartial }) => isPartial !== true && next <= end) ?? []
+    await this.#saveUpTo(end, reusable.at(-1)?.next === end ? reusable : withoutDueMerge(reusable))
     await this.#followRounds(before)
     const { history, archived, copiedBelow } = this.#latest
     // If files of an earlier backup or attempt were reused, record the log version (`rewrite`) at which they were read. If the log was
@@ -170,12 +175,22 @@ export class PartitionSaver {
     else if (this.#mayLackTombstones(this.#latest)) this.fault = 'lost tombstones to compaction'
   }
 
+  /** Whether the saved records are certain to agree with those of the previous backup. Call it after the last `save`. */
+  hasOnlyGrown(): boolean {
+    const { rewrite = 0, end = 0, forkedAt } = this.#earlier ?? {}
+    const saved = this.saved!
+    // The saved `rewrite` would not do: it stays the same if records are removed while this backup reads them.
+    if (this.#latest.rewrite !== rewrite || saved.forkedAt !== forkedAt) return false
+    return this.#hasEarlierHistory === true || end <= saved.start
+  }
+
   get #next(): number {
     return this.#blocks.at(-1)?.next ?? this.#start
   }
 
   async #lookAgain(): Promise<Bounds> {
-    this.#latest = await readBounds(this.#job.cluster, this.#path, this.#latest.history)
+    this.#hasRead = false
+    this.#latest = await this.#bounds.read(this.#path.partition, this.#latest.history)
     if (this.#latest.hasHistory === false) this.fault = LOST_HISTORY
     return this.#latest
   }
@@ -222,7 +237,7 @@ export class PartitionSaver {
    */
   async #followRounds(before: Bounds): Promise<void> {
     for (let [count, seen] = [0, before]; ; count++) {
-      const now = await this.#lookAgain()
+      const now = this.#hasRead ? await this.#lookAgain() : this.#latest
       if (now.copiedBelow <= before.end) return
       if (now.rewrite === seen.rewrite) {
         // Records that have moved to the archive no longer name their transactions either.
@@ -237,16 +252,19 @@ export class PartitionSaver {
     }
   }
 
-  /** Saves the records up to `end`. It reuses the files in `reusable`, except any that holds records which the log has since trimmed. */
+  /** Saves the records up to `end`. It reuses the files in `reusable`, but one with trimmed records only if the job allows that. */
   async #saveUpTo(end: number, reusable: readonly RecordBlock[]): Promise<void> {
     let index = 0
     while (this.#next < end) {
       const from = this.#next
-      while ((reusable[index]?.from ?? end) < from) index++
+      const mayBeginEarlier = this.#job.keepsTrimmed && this.#blocks.length === 0
+      const isPassed = (block: RecordBlock) => (mayBeginEarlier ? block.next <= from : block.from < from)
+      while (index < reusable.length && isPassed(reusable[index]!)) index++
       const old = reusable[index]
+      const isReused = old !== undefined && old.from <= from
       try {
-        if (old?.from === from) this.#job.reporter.advance(old.next - from, old.count)
-        this.#blocks.push(old?.from === from ? old : await this.#writeBlock(from, old?.from ?? end))
+        if (isReused) this.#job.reporter.advance(old.next - from, old.count)
+        this.#blocks.push(isReused ? old : await this.#writeBlock(from, old?.from ?? end))
       } catch (error) {
         this.#start = startAfter(error, from)
         this.#blocks = []
@@ -262,10 +280,14 @@ export class PartitionSaver {
     let isPartial = false
     while (builder.next < until && builder.plainBytes < BLOCK_BYTES) {
       const page = await this.#readPage(builder.next, until)
-      const undecided: TransactionSpan[] = []
-      for (const span of page.spans) (this.#isDecided(span[2], span[3]) ? spans : undecided).push(span)
-      isPartial ||= undecided.length > 0
-      const segments = segmentsWithout(page.segments, undecided)
+      const undecided = page.spans.filter((span) => !this.#isDecided(span[2], span[3]))
+      const gapAt = undecided[0]?.[0]
+      isPartial ||= gapAt === from
+      // A gap begins a block. A standby can then take all records before it, and the next backup need not read them again.
+      if (!isPartial && gapAt !== undefined) until = gapAt
+      for (const span of page.spans)
+        if (span[0] < until && this.#isDecided(span[2], span[3])) spans.push(span)
+      const segments = segmentsBetween(segmentsWithout(page.segments, undecided), from, until)
       await builder.add(segments)
       for (const segment of segments) reporter.advance(segment.next - segment.from, segment.recordCount)
     }
@@ -282,6 +304,7 @@ export class PartitionSaver {
     from: number,
     until: number,
   ): Promise<{ segments: Segment[]; spans: TransactionSpan[]; next: number }> {
+    this.#hasRead = true
     const params = { path: this.#path, query: { from, until, transactions: true } }
     const { data, response } = await this.#job.cluster.api.GET(COPY, { params, parseAs: 'arrayBuffer' })
     const [next, at] = ['copy-next', 'copy-segments-at'].map((name) =>
@@ -310,6 +333,20 @@ export class PartitionSaver {
       },
     )
   }
+}
+
+/**
+ * Leaves out the short blocks at the end, if it is time to merge them. That is when the first of them would grow `MERGE_FACTOR` times, so a
+ * record is read again only a few times, however frequent the backups are.
+ */
+function withoutDueMerge(blocks: readonly RecordBlock[]): readonly RecordBlock[] {
+  let [keptCount, totalBytes] = [blocks.length, 0]
+  for (let index = blocks.length - 1; index >= 0 && blocks[index]!.plainBytes < SHORT_BLOCK_BYTES; index--) {
+    const { plainBytes } = blocks[index]!
+    totalBytes += plainBytes
+    if (blocks.length - index >= MERGE_FACTOR && totalBytes >= MERGE_FACTOR * plainBytes) keptCount = index
+  }
+  return blocks.slice(0, keptCount)
 }
 
 /** Where the log begins, if the error says that this offset was trimmed. Throws any other error. */

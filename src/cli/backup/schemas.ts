@@ -30,6 +30,7 @@ const term = z.strictObject({
 const topic = z.object({
   name: topicName,
   id: text,
+  lineage: text,
   terms: z.array(term).min(1).max(TERMS_MAX),
   config: z.record(text, z.union([text, z.number(), z.boolean(), z.null(), z.record(text, z.unknown())])),
   replicationFactor: z.int().min(1).max(REPLICATION_FACTOR_MAX).optional(),

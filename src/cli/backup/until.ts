@@ -6,9 +6,8 @@ import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { readList, readRecordBlock, readSpans } from './checks.ts'
 import {
-  backupIds,
-  DamagedBackupError,
-  readManifest,
+  unlessDamaged,
+  newestFirst,
   type Block,
   type Manifest,
   type RecordBlock,
@@ -67,16 +66,11 @@ async function lastBackupBefore(
   const forks = backup.topics.flatMap(({ partitions }) =>
     partitions.flatMap(({ forkedAt }) => forkedAt ?? []),
   )
-  const found: Manifest[] = []
-  for (const id of (await backupIds(store)).toReversed()) {
-    // Once a backup qualifies, check only those taken in the same second. One may be newer, as ids sort by time only to the second.
-    if (found.length > 0 && id.slice(0, -6) !== found[0]!.id.slice(0, -6)) break
-    const other = await readManifest(store, id).catch(unlessDamaged)
+  for await (const { manifest: other } of newestFirst(store)) {
     if (other === undefined || other.createdAt >= backup.createdAt || !isSameSeries(other, backup)) continue
-    if (endsBefore(other, untilMs) && forks.every((forkedAt) => forkedAt <= other.createdAt))
-      found.push(other)
+    if (endsBefore(other, untilMs) && forks.every((forkedAt) => forkedAt <= other.createdAt)) return other
   }
-  return found.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
+  return undefined
 }
 
 /** Adds the groups, schedules and webhooks of an older backup, `former`. If both have an item, the older wins, except for webhooks. */
@@ -188,8 +182,4 @@ function warnOfCopiedRecords({ reporter }: Job, { topics }: Manifest, untilMs: n
     reporter.warn(
       `A transaction that wrote to ${namesText(names)} around that time may be restored in part. Compaction, an erasure or a restore has copied those records, and copies do not name their transactions.`,
     )
-}
-
-function unlessDamaged(error: unknown): undefined {
-  if (!(error instanceof DamagedBackupError)) throw error
 }

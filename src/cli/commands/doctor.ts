@@ -12,7 +12,7 @@ import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
 import { brokerAt, listenerUrl, PROBE_TIMEOUT_MS, probeReadiness } from '../client/probe.ts'
 import { checkArchive } from '../doctor/archive.ts'
-import { checkCluster } from '../doctor/cluster.ts'
+import { checkCluster, checkStandby } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
 import { checkGroups } from '../doctor/groups.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
@@ -176,6 +176,7 @@ async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Prom
     return [
       access,
       ...checkCluster(probed),
+      ...checkStandby(known),
       ...checkSecrets(probed.brokers),
       ...('level' in partitions ? [partitions] : checkPartitions(partitions, probed.brokers)),
       ...checkSpread(probed.brokers, known),

@@ -1,8 +1,10 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
+import { standbyStateOf, standbyAgeMs, STANDBY_TOPIC, STANDBY_AGE_MS_MAX } from '../../base/standby.ts'
 import { isArchiveWork } from './archive.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import type { BrokerView, ProbedCluster } from './probe.ts'
+import type { PartitionView, BrokerView, ProbedCluster } from './probe.ts'
+import { durationText } from '../../base/time/duration.ts'
 
 /** The largest clock difference without a warning. It allows for network delay and the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
@@ -11,6 +13,35 @@ export const BROKERS_WANTED = 3
 
 export function checkCluster(cluster: ProbedCluster): readonly Finding[] {
   return [...findingsOf(cluster)]
+}
+
+/** Says nothing about a cluster that is not a standby. */
+export function* checkStandby(partitions: readonly PartitionView[]): Generator<Finding> {
+  const config = partitions.find(({ topic }) => topic === STANDBY_TOPIC)?.config
+  const state = standbyStateOf({ name: STANDBY_TOPIC, config })
+  if (state === undefined) return
+  const ageMs = standbyAgeMs(state, Date.now())
+  const sentence = `This cluster is a standby. It has copied a backup from ${durationText(ageMs)} ago.`
+  const follower = 'See the output of `synod backup restore --follow`'
+  if (state.pinned !== undefined)
+    yield problem(
+      'cluster',
+      'The promotion of this standby is unfinished.',
+      'Unless it is still running, run `synod backup restore --promote` again.',
+    )
+  else if (state.copiedMs === 0)
+    yield warning(
+      'cluster',
+      'This cluster is a standby, but has not finished its first copy.',
+      `${follower}.`,
+    )
+  else if (ageMs <= STANDBY_AGE_MS_MAX) yield ok('cluster', sentence)
+  else
+    yield problem(
+      'cluster',
+      sentence,
+      `${follower}, and of \`synod backup create --every\` beside the source.`,
+    )
 }
 
 function* findingsOf(cluster: ProbedCluster): Generator<Finding> {

@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { CreatedBackup } from '../../../src/cli/backup/create.ts'
 import { readManifest } from '../../../src/cli/backup/format.ts'
+import { COPY } from '../../../src/cli/backup/records.ts'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
 import { postBatch } from '../../../src/cli/client/calls.ts'
+import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { startLocalCluster, type BrokerFlags } from '../../support/local-broker.ts'
@@ -44,6 +46,8 @@ export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {
     direct,
     run: commandsAt(proxy.url),
     put,
+    bounds: (topic: string) =>
+      dataOf(cluster.api.GET(`${COPY}/bounds`, { params: { path: { topic, partition: 0 } } })),
     /** Creates a topic with the texts v0, v1 … in partition 0. */
     async topic(name: string, count: number, options = '') {
       await direct(`topic create ${name} ${options}`.trim())

@@ -33,13 +33,17 @@ test('a backup writes only new records, and none that were trimmed', async (t) =
   assert.equal((await backUp()).writtenBytes, 0)
   await source.put('orders', { text: 'a' })
   assert.deepEqual(await rangesOf(await backUp()), ['0-4 old', '4-5 new'])
-  await source.put('orders', { text: 'b' })
-  assert.deepEqual(await rangesOf(await backUp()), ['0-4 old', '4-6 new'], 'A short last block is replaced.')
+  for (let offset = 5; offset < 12; offset++) {
+    await source.put('orders', { text: 'b' })
+    assert.equal((await rangesOf(await backUp())).at(-1), `${offset}-${offset + 1} new`)
+  }
+  await source.put('orders', { text: 'c' })
+  assert.deepEqual(await rangesOf(await backUp()), ['0-4 old', '4-13 new'], 'Eight short blocks are merged.')
   await source.direct('topic trim orders --partition 0 --before 3 --yes')
-  assert.deepEqual(await rangesOf(await backUp()), ['3-4 new', '4-6 old'])
+  assert.deepEqual(await rangesOf(await backUp()), ['3-4 new', '4-13 old'])
   await restore()
   assert.equal(await fresh.exported('orders'), await source.exported('orders'))
-  assert.deepEqual(await rangesOf(await backUp('--full')), ['3-6 new'])
+  assert.deepEqual(await rangesOf(await backUp('--full')), ['3-13 new'])
 })
 
 test('blocks are not reused after an erasure, or if they are gone', async (t) => {

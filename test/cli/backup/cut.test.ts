@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { readBounds } from '../../../src/cli/backup/records.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -33,9 +32,9 @@ function transact({ api }: Site, key: string, text: string, ...topics: readonly 
 }
 
 /** Waits for a round that has seen all records of the topic. */
-async function compacted({ cluster }: Site, topic: string): Promise<void> {
+async function compacted(site: Site, topic: string): Promise<void> {
   await eventually(async () => {
-    const { copiedBelow, logEnd } = await readBounds(cluster, { topic, partition: 0 })
+    const { copiedBelow, logEnd } = await site.bounds(topic)
     assert.equal(copiedBelow, logEnd)
   })
 }
@@ -76,8 +75,7 @@ test('a backup waits for the marker of a committed transaction, or names it and 
   assert.match((await runHere(['backup', 'list', folder])).err, /holds no backup/)
 
   let lookCount = 0
-  source.proxy.fault = ({ path }) =>
-    void (path.includes('far/partitions/0/copy/bounds') && ++lookCount === 3 && release())
+  source.proxy.fault = ({ path }) => void (path.includes('far/copy/bounds') && ++lookCount === 3 && release())
   await backUp()
   await finishing
   await restore()
@@ -89,7 +87,11 @@ test('a transaction that commits between the reads of two ends is whole, or abse
   for (const name of ['a', 'b']) await source.topic(name, 0)
   let count = 0
   source.proxy.fault = async ({ path }) => {
-    if (path.includes('/b/partitions/') || path.includes('/copy/transactions'))
+    if (
+      path.includes('/b/partitions/') ||
+      path.includes('/b/copy/bounds') ||
+      path.includes('/copy/transactions')
+    )
       await transact(source, 'k', `t${++count}`, 'a', 'b')
   }
   await backUp()

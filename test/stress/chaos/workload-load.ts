@@ -1,6 +1,6 @@
 import type { Random } from '../../support/random.ts'
 import { Meetings } from '../../workload/meetings.ts'
-import { drawPlan } from '../../workload/plan.ts'
+import { type Feature, drawPlan } from '../../workload/plan.ts'
 import type { Target } from '../../workload/stage.ts'
 import { Workload } from '../../workload/workload.ts'
 
@@ -22,8 +22,8 @@ export class WorkloadLoad {
   #isStopping = false
 
   constructor(options: Options) {
-    // A run often waits for a fault to end, so two share the cluster.
-    this.#running = Promise.all([this.#run(options), this.#run(options)])
+    // A run often waits for a fault to end, so two share the cluster. It can be the standby of only one of them.
+    this.#running = Promise.all([this.#run(options), this.#run(options, 'standby')])
   }
 
   /** Waits for the end of the present run. */
@@ -33,10 +33,11 @@ export class WorkloadLoad {
     return this.#meetings
   }
 
-  async #run({ target, random, say, wrong }: Options): Promise<void> {
+  async #run({ target, random, say, wrong }: Options, without?: Feature): Promise<void> {
     while (!this.#isStopping) {
       const name = `workload-${++this.#count}`
-      const plan = { ...drawPlan(random.fork(`plan of ${name}`)), ...PACE }
+      const drawn = drawPlan(random.fork(`plan of ${name}`))
+      const plan = { ...drawn, ...PACE, features: drawn.features.filter((feature) => feature !== without) }
       const workload = new Workload(target, plan, random.fork(name), name)
       say(`${name}: ${plan.features.join(', ')}`)
       await workload.run().catch((error: Error) => wrong(`${name}: ${error.stack}\n${JSON.stringify(plan)}`))

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readBounds } from '../../../src/cli/backup/records.ts'
 import { startBackupScene } from '../../cli/backup/backup-scene.ts'
 import { within } from '../../support/eventually.ts'
 
@@ -15,7 +14,7 @@ test('a topic whose compaction overtakes every pass fails alone', async (t) => {
       body: { records: [{ topic: 'table', key: 'ada', text: 'new' }] },
     })
     await within(60_000, async () => {
-      const { copiedBelow, logEnd } = await readBounds(source.cluster, { topic: 'table', partition: 0 })
+      const { copiedBelow, logEnd } = await source.bounds('table')
       assert.equal(copiedBelow, logEnd)
     })
   }

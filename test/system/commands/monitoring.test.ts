@@ -27,7 +27,7 @@ test('metrics and doctor show the traffic and the health of real brokers', async
   await t.test(
     'every metric and condition that the alerts, the dashboard and the manual name exists',
     async () => {
-      const manual = ['monitoring', 'archive-operations']
+      const manual = ['monitoring', 'archive-operations', 'second-region']
         .map((page) => readFileSync(`docs/guides/${page}.md`, 'utf8'))
         .join('\n')
       const queries = [...alertRules(), ...dashboardQueries()].map(({ expr }) => expr).join('\n')

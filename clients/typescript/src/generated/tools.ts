@@ -104,6 +104,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/copy/bounds": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the bounds of several partitions
+         * @description Each item is linearizable. The request fails if one of the partitions does. Needs `read:{topic}`.
+         */
+        get: operations["getTopicCopyBounds"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/partitions/{partition}/copy": {
         parameters: {
             query?: never;
@@ -1131,6 +1151,10 @@ export interface components {
                 below: number;
             };
         };
+        TopicCopyBounds: {
+            /** @description In the order of the request. */
+            partitions: components["schemas"]["CopyBounds"][];
+        };
         CopyReceipt: {
             /**
              * Format: int64
@@ -1932,6 +1956,8 @@ export interface components {
         "pageToken-query": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
+        /** @description The request fails with `topic-deleted` unless the topic has this id. */
+        "topicId-query": string;
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
     };
@@ -2096,6 +2122,37 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    getTopicCopyBounds: {
+        parameters: {
+            query?: {
+                /** @description At most 64 partitions, each perhaps with the `history` of earlier bounds, such as `0,1@17-2864`. Default: 0. */
+                partitions?: string;
+                /** @description The request fails with `topic-deleted` unless the topic has this id. */
+                topicId?: components["parameters"]["topicId-query"];
+                /** @description `true` first seals the partitions if the topic is closed, so that no delayed write can follow. */
+                final?: boolean;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The bounds. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TopicCopyBounds"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     readCopy: {
         parameters: {
             query?: {
@@ -2138,6 +2195,8 @@ export interface operations {
             query?: {
                 /** @description The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end. */
                 start?: number;
+                /** @description The request fails with `topic-deleted` unless the topic has this id. */
+                topicId?: components["parameters"]["topicId-query"];
                 /** @description The restore ends at the first record that was appended at or after this time. */
                 before?: string;
             };

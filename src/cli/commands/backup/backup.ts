@@ -3,19 +3,26 @@ import { plural } from '../../../base/display/words.ts'
 import { A_PAST_TIME, parsePastTime, timeText } from '../../../base/time/timestamp.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
 import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../backup/catalog.ts'
-import { createBackup, type BackupOptions } from '../../backup/create.ts'
+import { type CreatedBackup, createBackup, type BackupOptions } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import { verifyBackups } from '../../backup/verify.ts'
-import { countUpTo, retryForOption } from '../../process/arguments.ts'
+import { reopenTopics, closeTopics } from '../../backup/switch.ts'
+import type { BackupJob } from '../../backup/job.ts'
+import { RETRY_MS, durationArgument, countUpTo, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
+import { namesText } from '../../process/text.ts'
 import { withAdminOptions } from '../options.ts'
-import { restoreBackup, type RestoreOptions } from './restore.ts'
+import { withAdvice, restoreBackup, type RestoreOptions } from './restore.ts'
 import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
 import { backupsText, createdText, detailsText, integrityText } from './text.ts'
+import { FREQUENT_KEEP, followBackups, backUpEvery } from './standby.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 
 const TARGET = ['<target>', 'a folder, or s3://bucket/prefix'] as const
 const WHICH = 'an id, a day such as 2026-01-31 (UTC), or yesterday'
+/** A standby has all topics of its backups, as they are. */
+const PARTIAL = ['topics', 'rename', 'until', 'onlyApiKeys']
 
 const HELP = `
 Examples:
@@ -41,6 +48,9 @@ Examples:
   One topic as it was two hours ago, next to the present one:
     synod backup restore ./backups --topics orders --until 2h \\
       --rename orders=orders-before --no-schedules
+  A standby in a second region, and its promotion:
+    synod backup restore s3://standby/eu --follow
+    synod backup restore s3://standby/eu --promote --api-keys all
 
 A restore never overwrites a topic. If it is interrupted, run it again.`
 
@@ -59,13 +69,31 @@ export function addBackup(program: Command, output: Output): void {
     subcommand('create', 'take a backup; it writes only what the target lacks')
       .option('--topics <patterns>', "only these topics, such as 'orders*,users', and no API keys", commaList)
       .option('--keep <count>', 'then delete all but this many backups of this cluster', countUpTo(Infinity))
-      .option('--full', 'write all records again, even those that the target has'),
+      .option('--full', 'write all records again, even those that the target has')
+      .addOption(
+        new Option(
+          '--every <duration>',
+          `keep running, and take a backup this often; --keep is then ${FREQUENT_KEEP}`,
+        )
+          .argParser(interval)
+          .conflicts('full'),
+      )
+      .addOption(
+        new Option('--close', 'close the topics first, for a planned switch to a standby').conflicts([
+          'every',
+          'full',
+        ]),
+      )
+      .addOption(
+        new Option('--reopen', 'call off that switch, and open the topics again').conflicts([
+          'every',
+          'close',
+        ]),
+      ),
   )
     .addOption(retryForOption())
     .addHelpText('after', CREATE_HELP)
-    .action((target: string, options: BackupOptions & ClusterRunOptions) =>
-      takeBackup(target, options, output),
-    )
+    .action((target: string, options: CreateOptions) => takeBackup(target, options, output))
   subcommand('list', 'list the backups, or the contents of one')
     .option('--backup <which>', `show this one: ${WHICH}`)
     .option('--json', 'print JSON')
@@ -114,25 +142,71 @@ function addRestore(restore: Command, output: Output): void {
       )
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--no-archive', 'turn the archive of the topics off, and keep all their records on the disks')
+      .addOption(
+        new Option(
+          '--follow',
+          'keep running, and make this cluster a standby that copies each new backup',
+        ).conflicts([...PARTIAL, 'backup', 'apiKeys', 'retention', 'schedules', 'dryRun']),
+      )
+      .addOption(
+        new Option('--promote', 'complete a standby from the newest backup, and open it').conflicts([
+          ...PARTIAL,
+          'follow',
+        ]),
+      )
       .option('--dry-run', 'show what would be restored, and change nothing'),
   )
     .addOption(retryForOption())
     .addHelpText('after', RESTORE_HELP)
-    .action((target: string, options: RestoreOptions) => restoreBackup(target, options, output))
+    .action((target: string, options: RestoreOptions) =>
+      (options.follow === true ? followBackups : restoreBackup)(
+        new BackupRun(target, options, output),
+        options,
+      ),
+    )
 }
 
-async function takeBackup(
-  target: string,
-  options: BackupOptions & ClusterRunOptions,
-  output: Output,
-): Promise<void> {
+interface CreateOptions extends BackupOptions, ClusterRunOptions {
+  readonly every?: number
+  readonly close?: boolean
+  readonly reopen?: boolean
+}
+
+async function takeBackup(target: string, options: CreateOptions, output: Output): Promise<void> {
   const run = new BackupRun(target, options, output)
-  const created = await run.withProgress(createBackup(run.jobAt(options.cluster), options))
+  if (options.every !== undefined) return backUpEvery(run, options.every, options)
+  const job = run.jobAt(options.cluster)
+  if (options.reopen === true) run.note(`Opened ${namesText(await reopenTopics(job))} again.`)
+  // With --close, this first backup shortens the pause, and finds most problems while producers can still write.
+  const first = await run.withProgress(createBackup(job, options))
+  const closes = options.close === true && first.omitted === undefined
+  const created = closes ? await run.withProgress(takeLastBackup(job, options)) : first
   run.print(created, createdText(created, target, run.elapsedMs))
+  if (closes)
+    run.note(sh`The topics are closed. Beside the standby, run: synod backup restore ${target} --promote`)
+  else if (options.close === true) run.note('No topic was closed, because the backup is incomplete.')
   if (created.omitted !== undefined)
     throw new CommandError(EXIT.refused, omissionText(created.omitted), {
       hint: 'The other topics are saved, and --keep spares the last backup of a missing one. `synod doctor` shows why a topic cannot be read. If compaction overtakes each backup of a topic, raise its compactAfterMs and tombstoneMs, or save it by itself with --topics.',
     })
+}
+
+async function takeLastBackup(job: BackupJob, options: CreateOptions): Promise<CreatedBackup> {
+  try {
+    await closeTopics(job, options.topics, options.retryFor ?? RETRY_MS)
+    const created = await createBackup(job, options)
+    if (created.isFinal === true) return created
+    const why =
+      created.omitted === undefined
+        ? 'A topic was created or opened during the last backup.'
+        : omissionText(created.omitted)
+    throw new CommandError(EXIT.tryAgain, why)
+  } catch (error) {
+    throw withAdvice(
+      error,
+      'Topics may be closed, but do not promote yet. Run the command again, or call off the switch with --reopen.',
+    )
+  }
 }
 
 async function list(
@@ -186,6 +260,12 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
         hint: 'The saved topics are intact, and can be restored.',
       },
     )
+}
+
+function interval(text: string): number {
+  const ms = durationArgument(text)
+  if (ms < 1_000 || ms > 86_400_000) throw new InvalidArgumentError('Expected 1s to 24h.')
+  return ms
 }
 
 function commaList(text: string, before: readonly string[] = []): string[] {

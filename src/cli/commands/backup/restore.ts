@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/collections.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
+  backupSummary,
   chooseBackup,
   isTopicChosen,
   omissionText,
@@ -23,30 +24,31 @@ import {
 import { dataOf } from '../../client/cluster-client.ts'
 import { isProblemWith, isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
-import type { Output } from '../../process/output.ts'
 import { namesText } from '../../process/text.ts'
-import { BackupRun, type ClusterRunOptions } from './run.ts'
+import type { BackupRun, ClusterRunOptions } from './run.ts'
 import { accessText, backupTitle, restoredText } from './text.ts'
+import { Promotion } from '../../backup/standby/promotion.ts'
+import { readClosing } from '../../backup/switch.ts'
 
 export interface RestoreOptions extends ClusterRunOptions, BackupQuery, RestoreSpec {
   readonly apiKeys?: readonly string[]
   readonly onlyApiKeys?: boolean
   readonly dryRun?: boolean
+  readonly follow?: boolean
 }
 
-export async function restoreBackup(target: string, options: RestoreOptions, output: Output): Promise<void> {
-  const run = new BackupRun(target, options, output)
+export async function restoreBackup(run: BackupRun, options: RestoreOptions): Promise<void> {
   const job = run.jobAt(options.cluster)
-  const catalog = await readCatalog(run.store)
-  const backup = await chooseBackup(run.store, catalog, options)
+  const { backup, series, promotion } = await chooseSource(job, options)
   run.note(backupTitle(backup))
-  const plan = await planRestore(job, backup, options.onlyApiKeys === true ? { topics: [] } : options)
+  const plan = await (promotion?.plan() ??
+    planRestore(job, backup, options.onlyApiKeys === true ? { topics: [] } : options))
   if (backup.omitted !== undefined) run.warn(omissionText(backup.omitted))
-  const series = catalog.backups.filter((each) => isSameSeries(each, backup))
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
   const caller = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(caller)
   await warnOfLaterLosses(run, series, backup, options)
+  if (promotion !== undefined) await tellWhatIsLost(run, backup)
   const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
   if (plan.topics.some(({ state }) => state === 'created' || state === 'finished'))
     run.note(
@@ -69,14 +71,17 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     checkOmitted(backup, options)
   }
   if (options.dryRun === true) return print(expectedOutcome(plan), wanted)
+  if ((await promotion?.pin()) === false) return restoreBackup(run, options)
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
   const restoring = { ...job, reporter: run, keepsOwners }
-  const outcome = await run.withProgress(restoreTopics(restoring, plan))
+  const outcome = await run.withProgress(
+    promotion?.restore(restoring, plan) ?? restoreTopics(restoring, plan),
+  )
   // Do not restore API keys if a topic failed temporarily, so that the user can rerun the same command. Once the cluster has a key, it
   // requires credentials, and would reject the rerun.
   if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
   const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
-    const again = sh`synod backup restore ${target} --backup ${backup.id} --only-api-keys`
+    const again = sh`synod backup restore ${run.store.target} --backup ${backup.id} --only-api-keys`
     const failed = namesText(outcome.failed.map(({ name }) => name))
     throw withAdvice(
       error,
@@ -84,6 +89,27 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     )
   })
   print(outcome, access)
+}
+
+/** The backup to restore, and those of its series, the oldest first. */
+async function chooseSource(job: BackupJob, options: RestoreOptions) {
+  const promotion = options.promote === true ? await Promotion.choose(job, options) : undefined
+  // A promotion is urgent, and normally needs only the newest manifest.
+  if (promotion !== undefined && options.backup === undefined)
+    return { backup: promotion.backup, series: [backupSummary(promotion.backup)], promotion }
+  const catalog = await readCatalog(job.store)
+  const backup = promotion?.backup ?? (await chooseBackup(job.store, catalog, options))
+  return { backup, series: catalog.backups.filter((each) => isSameSeries(each, backup)), promotion }
+}
+
+async function tellWhatIsLost(run: BackupRun, { isFinal, createdAt }: Manifest): Promise<void> {
+  // The source may have been opened again since this backup.
+  if (isFinal === true && (await readClosing(run.store)).isFinished)
+    run.note('The source was closed before this backup, so no record is lost.')
+  else
+    run.warn(
+      `The source was not closed, so what it has stored after ${createdAt} may be lost. Keep clients away from it, also if it comes back.`,
+    )
 }
 
 /** Fails with exit code `refused` if the user wants a topic that the backup could not save. */
@@ -218,7 +244,7 @@ function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boo
   })
 }
 
-function withAdvice(error: unknown, advice: string): unknown {
+export function withAdvice(error: unknown, advice: string): unknown {
   if (!(error instanceof CommandError)) return error
   const hint = error.hint === undefined ? advice : `${error.hint}\n${advice}`
   return new CommandError(error.exitCode, error.message, { hint, cause: error })

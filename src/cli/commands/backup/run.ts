@@ -33,7 +33,7 @@ export class BackupRun implements BackupReporter {
   readonly #isJson: boolean
   readonly #retry: RetryPolicy
   readonly #startMs = performance.now()
-  readonly #warnings: string[] = []
+  readonly #warnings = new Set<string>()
   #lastNote = ''
   #bar: SingleBar | undefined
   #recordCount = 0
@@ -73,7 +73,7 @@ export class BackupRun implements BackupReporter {
   }
 
   warn(sentence: string): void {
-    this.#warnings.push(sentence)
+    this.#warnings.add(sentence)
     this.note(warningText(printable(sentence)))
   }
 
@@ -94,7 +94,11 @@ export class BackupRun implements BackupReporter {
   }
 
   print(result: object, text: string): void {
-    this.#output.line(this.#isJson ? JSON.stringify({ ...result, warnings: this.#warnings }) : text)
+    this.#output.line(this.#isJson ? JSON.stringify({ ...result, warnings: [...this.#warnings] }) : text)
+    // A command that keeps running prints a result for each round.
+    this.#warnings.clear()
+    this.#lastNote = ''
+    this.#recordCount = 0
   }
 
   #endBar(): void {

@@ -18,7 +18,8 @@ const PROBLEMS_SHOWN = 10
 /** For each kind of item saved with a topic, the field that holds its count. */
 const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhookCount' } as const
 
-const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms))
+export const elapsedText = (ms: number): string =>
+  ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms)
 
 /** Summarizes a backup's contents, such as '2 topics, 1,200 records, 1 group'. */
 function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: number): string {

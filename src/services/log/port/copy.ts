@@ -8,6 +8,8 @@ export const COPY_TYPE = 'application/vnd.synod.copy'
 /** The size limit of one restore request. It is large enough for the largest record. */
 export const COPY_BYTES_MAX = 16 * 1024 * 1024
 export const COPY_SEGMENTS_MAX = 4_096
+/** How many partitions one request for bounds may name. */
+export const COPY_BOUNDS_MAX = 64
 /** The offset limit of a restore. It is half of what the key index can store, so that a restored partition can still grow. */
 export const COPY_OFFSET_MAX = 2 ** 47
 

@@ -6,6 +6,7 @@ import type { RecordSpans } from './record-spans.ts'
 import type { Selection } from './selection.ts'
 import type { TransactionRef } from './transaction.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { belongsToStandby } from '../../../base/standby.ts'
 
 /** Produce and read for every partition of the cluster. Each call works at any broker, and rejects with a SynodError. */
 export interface Log {
@@ -217,6 +218,14 @@ export const NO_RECORD = -1
 /** Throws 'topic-read-only', 'topic-closed' or 'transactions-disabled' if the topic's settings forbid the append. */
 export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
   if (topic.config.origin !== null) {
+    if (belongsToStandby(topic))
+      throw new SynodError(
+        'topic-read-only',
+        `This cluster is a standby, so topic '${topic.name}' accepts no records.`,
+        {
+          hint: 'Send them to the source. To replace the source, run: synod backup restore TARGET --promote',
+        },
+      )
     throw new SynodError(
       'topic-read-only',
       `Topic '${topic.name}' is being restored from ${topic.config.origin}, and accepts no other records.`,

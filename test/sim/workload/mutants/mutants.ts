@@ -6,6 +6,7 @@ import { COPY_MUTANTS } from './copies.ts'
 import { END_MUTANTS } from './ends.ts'
 import { KEY_MUTANTS } from './keys.ts'
 import { SCHEDULE_MUTANTS } from './schedules.ts'
+import { STANDBY_MUTANTS } from './standby.ts'
 import { TRANSACTION_MUTANTS } from './transactions.ts'
 
 export const MUTANTS = [
@@ -17,5 +18,6 @@ export const MUTANTS = [
   ...END_MUTANTS,
   ...KEY_MUTANTS,
   ...SCHEDULE_MUTANTS,
+  ...STANDBY_MUTANTS,
   ...TRANSACTION_MUTANTS,
 ]

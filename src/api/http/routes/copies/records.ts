@@ -1,7 +1,10 @@
 import { z } from '@hono/zod-openapi'
 
 import { parseTimestamp } from '../../../../base/time/timestamp.ts'
+import { mapConcurrently } from '../../../../base/collections.ts'
+import { SynodError } from '../../../../base/errors.ts'
 import {
+  COPY_BOUNDS_MAX,
   COPY_BYTES_MAX,
   COPY_HISTORY,
   COPY_OFFSET_MAX,
@@ -9,19 +12,28 @@ import {
   COPY_TYPE,
 } from '../../../../services/log/port/copy.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
+import { findTopic } from '../../../service/topics.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
-import { flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
+import { topicParams, flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
 import { ARCHIVE_CODES, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { count, givenTime } from '../../api/schemas.ts'
+import { topicIdSchema } from '../../api/group-schemas.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { reserveUntilSent, sendResponse } from '../../server/response.ts'
 import { findTopicPartition } from '../partitions.ts'
+import { isClosedForGood } from '../../../service/read/end.ts'
 
 const COPY_PATH = '/v1/topics/{topic}/partitions/{partition}/copy'
 const COPY_CODES = [...PARTITION_MISSING, 'upgrade-unfinished', 'replica-damaged', ...UNREACHABLE] as const
 
 const offsetParameter = (description: string, max = Number.MAX_SAFE_INTEGER) =>
   integerParameter(description, { min: 0, max })
+const topicIdParameter = topicIdSchema
+  .optional()
+  .describe('The request fails with `topic-deleted` unless the topic has this id.')
+const PARTITION_LIST = /^\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?(?:,\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?){0,63}$/
+/** Each lookup can read two entries from a disk. */
+const LOOKUPS_AT_ONCE = 8
 const segments = z.string().openapi({ format: 'binary' })
 
 const boundsSchema = z
@@ -93,6 +105,56 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const ref = await refOf(c.env, c.req.valid('param'))
       return c.json(await c.env.direct.copies.bounds(ref, c.req.valid('query').history), 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/copy/bounds',
+      operationId: 'getTopicCopyBounds',
+      tags: ['tools'],
+      access: 'read',
+      summary: 'Show the bounds of several partitions',
+      description: 'Each item is linearizable. The request fails if one of the partitions does.',
+      request: {
+        params: topicParams,
+        query: z.object({
+          partitions: z
+            .string()
+            .regex(PARTITION_LIST)
+            .optional()
+            .describe(
+              `At most ${COPY_BOUNDS_MAX} partitions, each perhaps with the \`history\` of earlier bounds, such as \`0,1@17-2864\`. Default: 0.`,
+            ),
+          topicId: topicIdParameter,
+          final: flagParameter(
+            '`true` first seals the partitions if the topic is closed, so that no delayed write can follow.',
+          ),
+        }),
+      },
+      responses: {
+        200: jsonResponse(
+          'The bounds.',
+          z
+            .object({ partitions: z.array(boundsSchema).describe('In the order of the request.') })
+            .openapi('TopicCopyBounds'),
+        ),
+      },
+      problems: [...COPY_CODES, 'replica-behind'],
+    },
+    handle: async (c) => {
+      const { partitions: list = '0', topicId, final = false } = c.req.valid('query')
+      const { topic } = c.req.valid('param')
+      const asked = list.split(',').map((item) => item.split('@'))
+      c.env.meter.pay('requestsPerSecond', asked.length - 1)
+      // A broker that does not know yet that the topic is closed would seal nothing.
+      if (final) await findTopic(c.env, topic, { linearizable: true })
+      const partitions = await mapConcurrently(asked, LOOKUPS_AT_ONCE, async ([partition, history]) => {
+        const ref = await refOf(c.env, { topic, partition: Number(partition) }, topicId)
+        if (final && isClosedForGood(ref.topic)) await c.env.log.finalEnd(ref.topic, ref.partition)
+        return c.env.direct.copies.bounds(ref, history)
+      })
+      return c.json({ partitions }, 200)
     },
   }),
   endpoint({
@@ -173,6 +235,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
             'The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.',
             COPY_OFFSET_MAX,
           ),
+          topicId: topicIdParameter,
           before: givenTime(
             'The restore ends at the first record that was appended at or after this time.',
           ).optional(),
@@ -196,19 +259,28 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     body: 'copy',
     handle: (c) =>
       whileWriting(c.env, c.env.body.length, async () => {
-        const { start, before } = c.req.valid('query')
+        const { start, before, topicId } = c.req.valid('query')
         const input = {
           body: c.env.body,
           start,
           beforeMs: before === undefined ? undefined : parseTimestamp(before),
         }
-        const receipt = await c.env.direct.copies.append(await refOf(c.env, c.req.valid('param')), input)
+        const receipt = await c.env.direct.copies.append(
+          await refOf(c.env, c.req.valid('param'), topicId),
+          input,
+        )
         c.env.changes?.set('nextOffset', receipt.nextOffset)
         return c.json(receipt, 200)
       }),
   }),
 ]
 
-async function refOf(context: RequestContext, params: z.infer<typeof partitionParams>) {
-  return { ...(await findTopicPartition(context, params)), holder: context.meter.holder }
+async function refOf(context: RequestContext, params: z.infer<typeof partitionParams>, topicId?: string) {
+  // This broker may still know an earlier topic of that name.
+  if (topicId !== undefined && (await findTopic(context, params.topic)).id !== topicId)
+    await findTopic(context, params.topic, { linearizable: true })
+  const found = await findTopicPartition(context, params)
+  if (topicId !== undefined && found.topic.id !== topicId)
+    throw new SynodError('topic-deleted', `The topic '${params.topic}' with the id ${topicId} was deleted.`)
+  return { ...found, holder: context.meter.holder }
 }

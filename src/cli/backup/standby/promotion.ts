@@ -1,0 +1,188 @@
+// Turns a standby into what a fresh restore of one backup would give (DESIGN.md).
+import type { Schemas } from 'synod-client/api'
+import { mapConcurrently } from '../../../base/collections.ts'
+import { copyOriginOf, isStandbyCopy, STANDBY_TOPIC, type StandbyState } from '../../../base/standby.ts'
+import { listTopics } from '../../client/calls.ts'
+import { dataOf } from '../../client/cluster-client.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { readTopicBounds, type PartitionBounds } from '../bounds.ts'
+import { chooseBackup, readCatalog } from '../catalog.ts'
+import { checkFiles } from '../checks.ts'
+import { DamagedBackupError, readManifest, unlessDamaged, type Manifest, type SavedTopic } from '../format.ts'
+import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from '../job.ts'
+import { planRestore, type PlannedTopic, type RestorePlan, type RestoreSpec } from '../restore-plan.ts'
+import { restoreTopics, type RestoreOutcome } from '../restore.ts'
+import { PROMOTED_FILE, PromotedTargetError, readSuccessor, writeSuccessor } from '../switch.ts'
+import { canGrowInto, isBuiltOn, newestFor, seriesIdOf } from './series.ts'
+import { changeStandby, firstState, ownTopicsError, readStandby } from './state.ts'
+import { prepareCopy, removeStandbyTopic, withTopic } from '../topics.ts'
+
+export interface PromoteSpec extends RestoreSpec {
+  /** The operator's choice of a backup. The promotion then accepts that it is older than the copies, or that some of its topics fail. */
+  readonly backup?: string | undefined
+}
+
+interface Choice {
+  readonly backup: Manifest
+  readonly clusterId: string
+  /** The standby's state at the time of the choice. `isNew` if no follower has ever run. */
+  readonly state: StandbyState
+  readonly isNew: boolean
+}
+
+/** Call `choose` and `plan`, which change nothing, and then `pin` and `restore`. An interrupted promotion continues by the same steps. */
+export class Promotion {
+  readonly backup: Manifest
+  readonly #job: BackupJob
+  readonly #spec: PromoteSpec
+  readonly #choice: Choice
+  /** False if a follower may have sent records that the backup lacks. They could still arrive, so no copy is kept. */
+  #trustsCopies = false
+
+  private constructor(job: BackupJob, spec: PromoteSpec, choice: Choice) {
+    this.backup = choice.backup
+    this.#job = job
+    this.#spec = spec
+    this.#choice = choice
+  }
+
+  static async choose(job: BackupJob, spec: PromoteSpec): Promise<Promotion> {
+    const { cluster, store } = job
+    const { id: clusterId } = await dataOf(cluster.api.GET('/v1/cluster'))
+    const [successor, found] = [await readSuccessor(store), await readStandby(cluster)]
+    if (successor !== undefined && found?.pinned === undefined)
+      throw new PromotedTargetError(
+        store,
+        successor,
+        successor.clusterId === clusterId
+          ? 'That is this cluster. If it still lacks API keys, run the command with --only-api-keys instead of --promote.'
+          : `Two promoted clusters would both take records. If that one is gone for good, delete ${PROMOTED_FILE} from the target.`,
+      )
+    const state = found ?? (await firstState(job, spec))
+    const backup = await backupFor(job, state, spec)
+    return new Promotion(job, spec, { backup, clusterId, state, isNew: found === undefined })
+  }
+
+  /** Reads all files that the standby still needs, so that damage shows while another backup can be chosen. */
+  async plan(): Promise<RestorePlan> {
+    const { state } = this.#choice
+    this.#trustsCopies = await isBuiltOn(this.#job.store, this.backup, state.backup)
+    const plan = await planRestore(this.#job, this.backup, { ...this.#spec, promote: true })
+    const taken = plan.topics.filter((topic) => topic.state === 'taken').map(({ name }) => name)
+    if (taken.length > 0 && state.pinned === undefined) throw ownTopicsError(taken)
+    const topics = await mapConcurrently(plan.topics, BLOCKS_AT_ONCE, async (topic) => ({
+      ...topic,
+      error: topic.error ?? (await this.#damageOf(topic)),
+    }))
+    const damaged = topics.find(({ error }) => error !== undefined)
+    if (damaged === undefined || (state.pinned ?? this.#spec.backup) !== undefined) return { ...plan, topics }
+    throw new CommandError(
+      EXIT.dataFolder,
+      `${damaged.name} cannot be restored, so nothing was changed. ${damaged.error!.message}`,
+      {
+        hint: `To promote the other topics, add --backup ${this.backup.id}. \`synod backup verify --all\` shows which older backups are intact.`,
+      },
+    )
+  }
+
+  /** Stops the follower, and fixes the backup. Returns false if it had to fix a newer one, which a new `choose` then finds. */
+  async pin(): Promise<boolean> {
+    const { cluster, store, reporter } = this.#job
+    const { clusterId, state: seen, isNew } = this.#choice
+    const { pinned } = await changeStandby(cluster, async (state = isNew ? seen : undefined) => {
+      if (state === undefined)
+        throw new CommandError(EXIT.refused, 'Another promotion of this standby has just finished.')
+      const { series, backup, copiedMs } = state
+      this.#trustsCopies = await isBuiltOn(store, this.backup, backup)
+      const isKept = this.#trustsCopies || this.#spec.backup !== undefined
+      return { series, backup, copiedMs, pinned: state.pinned ?? (isKept ? this.backup.id : backup) }
+    })
+    // A target that is read-only must not hold up a promotion.
+    await writeSuccessor(store, { clusterId, promotedAt: new Date().toISOString() }).catch(
+      (error: unknown) => {
+        if (!(error instanceof CommandError)) throw error
+        reporter.warn(
+          `The former source will not learn of this promotion, so stop its backups yourself. ${error.message}`,
+        )
+      },
+    )
+    return pinned === this.backup.id
+  }
+
+  /** The cluster stays a standby while a topic is unfinished, so that the same command can continue. */
+  async restore(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
+    await this.#removeOtherCopies(plan)
+    const outcome = await restoreTopics(job, plan, (topic) =>
+      prepareCopy(
+        job.cluster,
+        topic,
+        async (copy) => (await this.#keptBounds(copy, topic.saved)) !== undefined,
+      ),
+    )
+    if (outcome.failed.length > 0) return outcome
+    await removeStandbyTopic(job.cluster, STANDBY_TOPIC)
+    // A follower may have created a copy meanwhile. From now on, it removes such a copy itself.
+    await this.#removeOtherCopies(plan)
+    return outcome
+  }
+
+  /** The bounds of a copy that can be completed to the saved topic. Undefined if it must be replaced. */
+  async #keptBounds(copy: Schemas['Topic'], saved: SavedTopic): Promise<PartitionBounds[] | undefined> {
+    if (!this.#trustsCopies || copy.config.origin !== copyOriginOf(saved)) return undefined
+    const bounds = await readTopicBounds(this.#job.cluster, copy, copy.partitions.length)
+    const fits = bounds.every(({ logStart: start, end }, index) =>
+      canGrowInto({ start, end }, saved.partitions[index]),
+    )
+    return fits ? bounds : undefined
+  }
+
+  async #damageOf({ name, saved, state }: PlannedTopic): Promise<CommandError | undefined> {
+    if (state !== 'followed' && state !== 'missing') return undefined
+    const { cluster, store } = this.#job
+    const kept = await withTopic(cluster, name, async ({ found }) => found && this.#keptBounds(found, saved))
+    const needed = saved.partitions.flatMap(({ blocks }, index) =>
+      blocks.filter(({ next }) => next > (kept?.[index]?.end ?? 0)),
+    )
+    try {
+      return void (await checkFiles(store, needed))
+    } catch (error) {
+      if (error instanceof DamagedBackupError) return error
+      throw error
+    }
+  }
+
+  /** Deletes the copies of deleted topics. The copy of a topic that the backup could not save may be all that is left of it, and stays. */
+  async #removeOtherCopies({ topics }: RestorePlan): Promise<void> {
+    const { cluster } = this.#job
+    const kept = new Set([...topics, ...(this.backup.omitted ?? [])].map(({ name }) => name))
+    for (const topic of await listTopics(cluster, '', { consistency: 'linearizable' }))
+      if (isStandbyCopy(topic) && !kept.has(topic.name)) await removeStandbyTopic(cluster, topic.name)
+  }
+}
+
+async function backupFor({ store }: BackupJob, state: StandbyState, spec: PromoteSpec): Promise<Manifest> {
+  const { pinned } = state
+  if (pinned !== undefined) {
+    const backup = await readManifest(store, pinned).catch(unlessDamaged)
+    if (backup !== undefined && pinned.startsWith(spec.backup ?? '')) return backup
+    const why =
+      backup === undefined ? `which is missing from ${store.target}, or damaged` : 'so it can take no other'
+    throw new CommandError(
+      EXIT.refused,
+      `The promotion of this standby has begun with the backup ${pinned}, ${why}.`,
+      {
+        hint: `Continue with that backup. Or delete the unfinished topics and ${STANDBY_TOPIC}, and restore them without --promote.`,
+      },
+    )
+  }
+  if (spec.backup === undefined) return newestFor(store, state)
+  const backup = await chooseBackup(store, await readCatalog(store), spec)
+  if (seriesIdOf(backup) === state.series) return backup
+  throw new CommandError(
+    EXIT.refused,
+    `The backup ${backup.id} is of another source, or of other topics, than this standby follows.`,
+    {
+      hint: 'Check the target and --url.',
+    },
+  )
+}
