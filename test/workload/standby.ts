@@ -18,7 +18,6 @@ import { Backups, despiteObstacles, throwFirst } from './backups.ts'
 import { sleep, type Run } from './stage.ts'
 
 const BACKUPS_PER_LOAD = 4
-/** Long enough for a whole promotion to pass a request of the follower. */
 const DELAY_MS_MAX = 2_000
 type Copy = 'promoted' | 'fresh'
 
@@ -30,7 +29,7 @@ export class Standby {
   readonly #followers: Promise<void>[] = []
   /** The requests that would have opened the topics, by topic. */
   readonly #openings = new Map<string, unknown>()
-  #isPromoted = false
+  #phase: 'following' | 'promoting' | 'promoted' = 'following'
 
   constructor(run: Run) {
     this.#run = run
@@ -57,8 +56,9 @@ export class Standby {
     }
     if (!isLast) return
     await this.#backUp()
+    this.#phase = 'promoting'
     const [backup] = await Promise.all([this.#promote(), this.#backUp()])
-    this.#isPromoted = true
+    this.#phase = 'promoted'
     await Promise.all(this.#followers)
     await this.#compareWith(backup)
   }
@@ -88,8 +88,11 @@ export class Standby {
     if (hasBegun !== true) return
     const lateRate = random.pick([0, 0.1])
     job.cluster.api.use({
-      async onRequest({ request }) {
+      onRequest: async ({ request }) => {
         if (request.method !== 'GET' && random.chance(lateRate)) await sleep(random.between(0, DELAY_MS_MAX))
+        // These records arrive after all checks of the promotion.
+        if (request.method === 'POST' && random.chance(0.5))
+          while (this.#phase === 'promoting') await sleep(100)
       },
     })
     const step = async (): Promise<void> => {
@@ -100,7 +103,7 @@ export class Standby {
       if (this.#followers.length === 1) throwFirst(followed?.failed ?? [])
     }
     const follow = async (): Promise<void> => {
-      for (; !this.#isPromoted; await sleep(100)) await despiteObstacles(step)
+      for (; this.#phase !== 'promoted'; await sleep(100)) await despiteObstacles(step)
     }
     this.#followers.push(
       follow()
@@ -177,7 +180,11 @@ export class Standby {
       'groups',
       groups.items.map(({ progress: _, ...group }) => group),
     )
-    parts.set('schedules', schedules.items)
+    // The text of a problem can name the topic.
+    parts.set(
+      'schedules',
+      schedules.items.map(({ problem: _, ...schedule }) => schedule),
+    )
     parts.set('settings', [{ ...found.config, origin: null }, this.#openings.get(topic)])
     parts.set(
       'terms',

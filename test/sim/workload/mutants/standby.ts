@@ -8,7 +8,13 @@ import { CALM, type WorkloadMutant } from './mutant.ts'
 const symptom = /differs from a fresh restore/
 const OPEN_TRANSACTIONS = {
   ...CALM,
-  plan: { ...CALM.plan, features: ['standby', 'kafka-transactions'], abortRate: 0.05 },
+  plan: {
+    ...CALM.plan,
+    features: ['standby', 'kafka-transactions'],
+    abortRate: 0.05,
+    stallRate: 0.2,
+    transactionMs: 2_000,
+  },
   symptom,
 } as const
 
