@@ -88,6 +88,8 @@ export class FolderStore implements ObjectStore {
         await this.#run(undefined, undefined, async () => {
           for (const entry of entries) {
             const name = posix.join(parent, entry)
+            // The target may be the root of a file system, where only root can read this folder.
+            if (name === 'lost+found') continue
             const stats = await stat(join(this.#root, name)).catch(unlessMissing)
             if (stats?.isDirectory() === true) folders.push(name)
             else if (stats !== undefined) files.push({ name, bytes: stats.size, modifiedMs: stats.mtimeMs })

@@ -8,6 +8,7 @@ import { isInternalTopic } from '../../base/topic.ts'
 import { DamagedBlockError, readRowGroup, type BlockCodec } from '../../services/log/blocks/block.ts'
 import { COPY_OFFSET_MAX, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
 import { checkedRecords, encodeSegment } from '../../services/log/records/segments.ts'
+import { damagedFile, readArchivedRange } from './archive/files.ts'
 import {
   checkShape,
   DamagedBackupError,
@@ -75,19 +76,23 @@ export async function readRecordBlock(
   { store, codec }: Pick<BackupJob, 'store' | 'codec'>,
   block: RecordBlock,
 ): Promise<Segment[]> {
-  const bytes = await readBlockFile(store, block)
+  const isArchived = block.archivedFileBytes !== undefined
+  const damaged = (what: string) =>
+    isArchived ? damagedFile(block.file, what) : new DamagedBackupError(block.file, what)
   let segments: Segment[]
   try {
-    segments = await decodeRecordBlock(codec, bytes, block)
+    segments = isArchived
+      ? await readArchivedRange({ store, codec }, block)
+      : await decodeRecordBlock(codec, await readBlockFile(store, block), block)
     for (const segment of segments) checkedRecords(segment)
   } catch (error) {
-    if (error instanceof DamagedBlockError) throw new DamagedBackupError(block.file, error.message)
+    if (error instanceof DamagedBlockError) throw damaged(error.message)
     if (!hasCode(error, 'invalid-copy')) throw error
-    throw new DamagedBackupError(block.file, `has invalid records (${error.message.replace(/\.$/, '')})`)
+    throw damaged(`has invalid records (${error.message.replace(/\.$/, '')})`)
   }
   const count = segments.reduce((sum, { recordCount }) => sum + recordCount, 0)
   if (segments[0]?.from !== block.from || segments.at(-1)!.next !== block.next || count !== block.count)
-    throw new DamagedBackupError(block.file, 'does not have the records that its manifest gives')
+    throw damaged('does not have the records that its manifest gives')
   return segments
 }
 

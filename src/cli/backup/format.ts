@@ -32,6 +32,8 @@ export interface RecordBlock extends Block {
   readonly spans?: Block | undefined
   /** The block lacks the records of a transaction that was still open, so no later backup may reuse it. */
   readonly isPartial?: true | undefined
+  /** Set if the block is only a range of a file in an archive. `sha256` is then that of the footer, and `bytes` the size of the range. */
+  readonly archivedFileBytes?: number
 }
 
 export interface SavedPartition {
@@ -61,6 +63,8 @@ export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' 
   readonly lists: Readonly<Record<ListName, readonly Block[]>>
   /** The dead-letter topics of this topic's groups. */
   readonly deadLetterTopics: readonly string[]
+  /** Set if the topic is derived from the files of an archive. `error` says why those cannot be restored. */
+  readonly fromArchive?: { readonly error?: CommandError }
 }
 
 export interface SavedAccess {
@@ -97,10 +101,12 @@ export const PLAIN_BYTES_MAX = 64 * 1024 * 1024
 
 /** A file of a backup is missing, or is not what was written. */
 export class DamagedBackupError extends CommandError {
-  constructor(file: string, what: string) {
-    super(EXIT.dataFolder, `${file} ${what}.`, {
-      hint: 'The backup is damaged. `synod backup verify --all` shows which backups and topics are intact.',
-    })
+  constructor(
+    file: string,
+    what: string,
+    hint = 'The backup is damaged. `synod backup verify --all` shows which backups and topics are intact.',
+  ) {
+    super(EXIT.dataFolder, `${file} ${what}.`, { hint })
   }
 }
 

@@ -77,7 +77,9 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
-  const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
+  // An archive keeps its id while it changes, so there a name may come to mean another topic.
+  const originOf = ({ name, id, fromArchive }: SavedTopic) =>
+    `restore ${options} (${sha256Of(fromArchive === undefined ? name : id).slice(0, 8)})`
   // List linearizably: a lagging broker would still show a topic that was deleted to make way for the restore.
   const listed = await listTopics(job.cluster, '', { consistency: 'linearizable' })
   const existing = new Map(listed.map((topic) => [topic.name, topic]))
@@ -144,6 +146,7 @@ async function errorOf(
 ): Promise<CommandError | undefined> {
   const problem = topicProblem(topic)
   if (problem !== undefined) return new CommandError(EXIT.dataFolder, `It ${problem}.`)
+  if (topic.fromArchive !== undefined) return topic.fromArchive.error
   const missing = blocksOf(topic).find((block) => !isStored(block))
   if (missing !== undefined) return new DamagedBackupError(missing.file, 'is missing or has the wrong size')
   try {

@@ -21,6 +21,7 @@ const recordBlock = block.extend({
   latestMs: whole,
   footerBytes: whole,
   spans: block.optional(),
+  archivedFileBytes: z.never().optional(),
 })
 const term = z.strictObject({
   id: text.regex(TERM_ID),
@@ -46,6 +47,7 @@ const topic = z.object({
     .max(PARTITIONS_PER_TOPIC_MAX),
   lists: z.strictObject({ groups: z.array(block), schedules: z.array(block), webhooks: z.array(block) }),
   deadLetterTopics: z.array(topicName),
+  fromArchive: z.never().optional(),
 })
 
 const key = z.object({
@@ -98,6 +100,20 @@ const SCHEMAS = {
       problem: text.optional(),
     }),
   ),
+  label: z.object({
+    partition: whole,
+    from: whole,
+    next: whole,
+    start: whole,
+    end: whole,
+    writtenAtMs: whole.max(Date.UTC(9999)),
+    areDeletionsPaused: z.boolean(),
+    topic: topic.pick({ name: true, id: true, terms: true, config: true, replicationFactor: true }).extend({
+      createdAtMs: z.number(),
+      revision: whole,
+      partitionCount: z.int().min(1).max(PARTITIONS_PER_TOPIC_MAX),
+    }),
+  }),
   spans: z.array(z.tuple([whole, whole, whole, whole])),
   webhooks: z.array(
     z.object({

@@ -26,6 +26,7 @@ export interface BackupVerdict extends Pick<Manifest, 'omitted'> {
 export async function verifyBackups(
   { store, codec, reporter }: Omit<BackupJob, 'cluster'>,
   ids: readonly string[],
+  manifestOf = (id: string) => readManifest(store, id),
 ): Promise<BackupVerdict[]> {
   const verdicts: BackupVerdict[] = []
   const problems = new Map<string, string | undefined>()
@@ -34,7 +35,7 @@ export async function verifyBackups(
     reporter.advance(block.bytes, block.count)
   }
   for (const id of ids) {
-    const manifest = await readManifest(store, id).catch(problemOf)
+    const manifest = await manifestOf(id).catch(problemOf)
     if (typeof manifest === 'string')
       verdicts.push({ id, blockCount: 0, bytes: 0, damage: [{ problem: manifest }] })
     if (typeof manifest !== 'object') continue
@@ -53,6 +54,7 @@ export async function verifyBackups(
       const own = topicProblem(topic)
       return [
         ...(own === undefined ? [] : [`${topic.name} ${own}, so it cannot be restored.`]),
+        ...[topic.fromArchive?.error?.message ?? []].flat(),
         ...blocksOf(topic).flatMap((block) => problems.get(keyOf(block)) ?? []),
       ].map((problem) => ({ topic: topic.name, problem }))
     })

@@ -99,13 +99,13 @@ export class SimulatedStore {
       remove: (name) => request(`DELETE ${name}`, () => bucket.remove(name)),
       keepsVersions: () => bucket.keepsVersions(),
     }
-    const encodeFooter: BlockCodec['encodeFooter'] = async (groups) => {
+    const encodeFooter: BlockCodec['encodeFooter'] = async (...given) => {
       if (this.#chance(this.#faults.slowCodecRate)) {
         const delayMs = this.#random.between(0, SLOW_MS_MAX)
         if (this.#random.chance(0.7)) this.#lendLeaderships(broker, 0.95 * delayMs)
         await new Promise<void>((resolve) => later(delayMs, resolve))
       }
-      return PARQUET.encodeFooter(groups)
+      return PARQUET.encodeFooter(...given)
     }
     return { store, codec: { ...PARQUET, encodeFooter } }
   }

@@ -10,6 +10,7 @@ import { countUpTo, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withAdminOptions } from '../options.ts'
+import { listArchives, verifyArchives } from './archives.ts'
 import { restoreBackup, type RestoreOptions } from './restore.ts'
 import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
 import { backupsText, createdText, detailsText, integrityText } from './text.ts'
@@ -41,6 +42,8 @@ Examples:
   One topic as it was two hours ago, next to the present one:
     synod backup restore ./backups --topics orders --until 2h \\
       --rename orders=orders-before --no-schedules
+  The records of a lost cluster, from its --archive-target:
+    synod backup restore s3://acme-archive/synod
 
 A restore never overwrites a topic. If it is interrupted, run it again.`
 
@@ -112,6 +115,7 @@ function addRestore(restore: Command, output: Output): void {
           'off',
         ]),
       )
+      .option('--allow-gaps', 'from an archive: restore a topic even if some of its files are missing')
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--no-archive', 'turn the archive of the topics off, and keep all their records on the disks')
       .option('--dry-run', 'show what would be restored, and change nothing'),
@@ -141,6 +145,7 @@ async function list(
   output: Output,
 ): Promise<void> {
   const run = new BackupRun(target, options, output)
+  if (await listArchives(run, options)) return
   const catalog = await readCatalog(run.store)
   if (options.backup !== undefined) {
     const { id } = await chooseBackup(run.store, catalog, options)
@@ -160,6 +165,7 @@ interface VerifyOptions extends RunOptions {
 
 async function verify(target: string, options: VerifyOptions, output: Output): Promise<void> {
   const run = new BackupRun(target, options, output)
+  if (await verifyArchives(run, options)) return
   const { store } = run
   const ids =
     options.all === true

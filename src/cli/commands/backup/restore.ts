@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/collections.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
+  backupSummary,
   chooseBackup,
   isTopicChosen,
   omissionText,
@@ -25,6 +26,7 @@ import { isProblemWith, isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { namesText } from '../../process/text.ts'
+import { chosenArchive } from './archives.ts'
 import { BackupRun, type ClusterRunOptions } from './run.ts'
 import { accessText, backupTitle, restoredText } from './text.ts'
 
@@ -38,12 +40,13 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const run = new BackupRun(target, options, output)
   const job = run.jobAt(options.cluster)
   const catalog = await readCatalog(run.store)
-  const backup = await chooseBackup(run.store, catalog, options)
-  run.note(backupTitle(backup))
+  const archive = await chosenArchive(run, options, job.cluster)
+  const backup = archive ?? (await chooseBackup(run.store, catalog, options))
+  if (archive === undefined) run.note(backupTitle(backup))
   const plan = await planRestore(job, backup, options.onlyApiKeys === true ? { topics: [] } : options)
   if (backup.omitted !== undefined) run.warn(omissionText(backup.omitted))
   const series = catalog.backups.filter((each) => isSameSeries(each, backup))
-  const wanted = chosenAccess(run, backup, series.at(-1)!, options)
+  const wanted = chosenAccess(run, backup, series.at(-1) ?? backupSummary(backup), options)
   const caller = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(caller)
   await warnOfLaterLosses(run, series, backup, options)

@@ -10,6 +10,7 @@ import type { BlockCodec, RowGroup } from '../blocks/block.ts'
 import { type ClaimState, archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { FailedReads } from './failed-reads.ts'
+import { fileLabel, type LabelOffsets } from './file-label.ts'
 
 /** The time limit of a request that transfers at most one row group. */
 export const SMALL_REQUEST_MS = 30_000
@@ -159,6 +160,12 @@ export class ArchiveTarget {
 
   fileOf(group: GroupId, block: ArchivedBlock): string {
     return `${this.folderOf(group)}/${fileNameOf(block)}`
+  }
+
+  labelOf(group: GroupId, offsets: LabelOffsets, nowMs: number): string {
+    const found = this.#metadata.partition(group)
+    if (found === undefined) throw recordUnavailable('The archive of the partition')
+    return fileLabel(found, offsets, nowMs, this.#metadata.archive.areDeletionsPaused)
   }
 
   /** The command that shows a partition's damaged and unknown files. */

@@ -153,7 +153,10 @@ export class Uploads {
       await builder.add(packSegments(start, Math.min(until, nextOffset), kept))
       await yieldTurn(host.loop.clock)
     }
-    const { file, facts } = await builder.finish()
+    const { logStart: start, archivedBelow } = this.#parts.bounds
+    const offsets = { from, next: builder.next, start, end: Math.max(archivedBelow, builder.next) }
+    const label = target.labelOf(replica.group, offsets, this.#parts.time.nowMs())
+    const { file, facts } = await builder.finish(label)
     // The table takes the time of the last record, not the latest one, which may come from a clock that was far ahead.
     return { file, facts: { ...facts, lastMs }, removes: hasSkipped || removedCount > 0 }
   }

@@ -17,6 +17,15 @@ export interface RowGroup extends BlockExtent, ByteRange {
   readonly layout: unknown
 }
 
+/** Enough for a thousand row groups. */
+export const FOOTER_BYTES_MAX = 1024 * 1024
+
+/** The footer of a block that describes itself, for a reader that has no hash of it. */
+export interface LabelledFooter {
+  readonly groups: RowGroup[]
+  readonly label: string
+}
+
 /** Converts between segments and the parts of a Parquet file. No call depends on an earlier one, so many blocks can share a thread. */
 export interface BlockCodec {
   /**
@@ -25,9 +34,11 @@ export interface BlockCodec {
    */
   encodeGroup(segments: Uint8Array, position: number): Promise<{ group: RowGroup; bytes: Uint8Array }>
   /** Encodes all that follows the last row group, and checks that it decodes to the same list. */
-  encodeFooter(groups: readonly RowGroup[]): Promise<Uint8Array>
+  encodeFooter(groups: readonly RowGroup[], label?: string): Promise<Uint8Array>
   /** Errors: `DamagedBlockError`. */
   decodeFooter(footer: Uint8Array): Promise<RowGroup[]>
+  /** Verifies the footer by its own checksum. Errors: `DamagedBlockError`, also if it has no label. */
+  decodeLabelledFooter(footer: Uint8Array): Promise<LabelledFooter>
   /** Returns segments that cover the row group's range. Errors: `DamagedBlockError`. */
   decodeGroup(bytes: Uint8Array, group: RowGroup): Promise<Uint8Array>
 }
@@ -70,11 +81,11 @@ export class BlockBuilder {
     }
   }
 
-  async finish(): Promise<{ readonly file: Buffer<ArrayBuffer>; readonly facts: BlockFacts }> {
+  async finish(label?: string): Promise<{ readonly file: Buffer<ArrayBuffer>; readonly facts: BlockFacts }> {
     if (this.#waitingBytes > 0) await this.#endGroup()
     await this.#takeEncoded()
     const groups = this.#groups
-    const footer = await this.#codec.encodeFooter(groups)
+    const footer = await this.#codec.encodeFooter(groups, label)
     const file = Buffer.concat([...this.#parts.splice(0), footer])
     const facts = {
       from: this.#from,

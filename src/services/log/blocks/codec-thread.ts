@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { codeOf, messageOf } from '../../../base/errors.ts'
-import { DamagedBlockError, type BlockCodec, type RowGroup } from './block.ts'
+import { DamagedBlockError, type BlockCodec, type LabelledFooter, type RowGroup } from './block.ts'
 
 export interface CodecRequest {
   readonly method: keyof BlockCodec
@@ -50,12 +50,16 @@ export class CodecThread implements BlockCodec {
     return this.#call('encodeGroup', segments, position)
   }
 
-  encodeFooter(groups: readonly RowGroup[]): Promise<Uint8Array> {
-    return this.#call('encodeFooter', groups)
+  encodeFooter(groups: readonly RowGroup[], label?: string): Promise<Uint8Array> {
+    return this.#call('encodeFooter', groups, label)
   }
 
   decodeFooter(footer: Uint8Array): Promise<RowGroup[]> {
     return this.#call('decodeFooter', footer)
+  }
+
+  decodeLabelledFooter(footer: Uint8Array): Promise<LabelledFooter> {
+    return this.#call('decodeLabelledFooter', footer)
   }
 
   decodeGroup(bytes: Uint8Array, group: RowGroup): Promise<Uint8Array> {

@@ -9,7 +9,14 @@ import { asBuffer } from '../../../base/codec/bytes.ts'
 import { messageOf } from '../../../base/errors.ts'
 import { segmentsOf } from '../port/copy.ts'
 import { requireForm } from '../records/record-codec.ts'
-import { DamagedBlockError, PARQUET_MAGIC, type BlockCodec, type RowGroup } from './block.ts'
+import {
+  DamagedBlockError,
+  FOOTER_BYTES_MAX,
+  PARQUET_MAGIC,
+  type BlockCodec,
+  type LabelledFooter,
+  type RowGroup,
+} from './block.ts'
 import { columnsOfSegments, haveSameRecords, segmentsOfColumns } from './columns.ts'
 import { decodePages, encodePages, requireBoundedThrift, type ColumnLayout } from './parquet-pages.ts'
 
@@ -54,14 +61,16 @@ const INDEX_FIELDS = [
   'bytes',
   'checksum',
 ] as const
-/** Enough for a thousand row groups. */
-const FOOTER_BYTES_MAX = 1024 * 1024
+const LABEL_KEY = 'synod.label.v1'
+/** A footer with a label also has the CRC-32 of the other two entries. */
+const CHECKSUM_KEY = 'synod.crc32'
 
 /** Works in the calling thread, without I/O or timers. Each result shares its memory with nothing else. */
 export const PARQUET: BlockCodec = {
   encodeGroup: async (segments, position) => encodeGroup(asBuffer(segments), position),
-  encodeFooter: async (groups) => encodeFooter(groups),
+  encodeFooter: async (groups, label) => encodeFooter(groups, label),
   decodeFooter: async (footer) => unlessDamaged(() => decodeFooter(footer)),
+  decodeLabelledFooter: async (footer) => unlessDamaged(() => decodeLabelledFooter(footer)),
   decodeGroup: async (bytes, group) => unlessDamaged(() => decodeGroup(bytes, group)),
 }
 
@@ -91,8 +100,12 @@ function decodeGroup(bytes: Uint8Array, { from, next, recordCount }: RowGroup): 
   return segmentsOfColumns(decodePages(bytes, recordCount), from, next)
 }
 
-function encodeFooter(groups: readonly RowGroup[]): Uint8Array {
+function encodeFooter(groups: readonly RowGroup[], label: string | undefined): Uint8Array {
   const index = groups.map((group) => Object.fromEntries(INDEX_FIELDS.map((field) => [field, group[field]])))
+  const text = JSON.stringify(index)
+  const entries = [{ key: INDEX_KEY, value: text }]
+  if (label !== undefined)
+    entries.push({ key: LABEL_KEY, value: label }, { key: CHECKSUM_KEY, value: String(crc32(text + label)) })
   const out = new ByteWriter()
   writeMetadata(out, {
     version: 1,
@@ -101,7 +114,7 @@ function encodeFooter(groups: readonly RowGroup[]): Uint8Array {
     schema: SCHEMA,
     num_rows: BigInt(groups.reduce((sum, { recordCount }) => sum + recordCount, 0)),
     row_groups: groups.map(describeGroup),
-    key_value_metadata: [{ key: INDEX_KEY, value: JSON.stringify(index) }],
+    key_value_metadata: entries,
     metadata_length: 0,
   })
   out.appendBytes(PARQUET_MAGIC)
@@ -143,17 +156,38 @@ function describeGroup(group: RowGroup): FileMetaData['row_groups'][number] {
 }
 
 function decodeFooter(footer: Uint8Array): RowGroup[] {
+  return groupsOf(parseFooter(footer))
+}
+
+function decodeLabelledFooter(footer: Uint8Array): LabelledFooter {
+  const metadata = parseFooter(footer)
+  const [index = '', label, checksum] = [INDEX_KEY, LABEL_KEY, CHECKSUM_KEY].map((key) =>
+    entryOf(metadata, key),
+  )
+  requireForm(label !== undefined, 'The footer has no label that this version knows.')
+  requireForm(checksum === String(crc32(index + label)), 'The footer does not match its checksum.')
+  return { groups: groupsOf(metadata), label }
+}
+
+function parseFooter(footer: Uint8Array): FileMetaData {
   requireForm(
     footer.length <= FOOTER_BYTES_MAX &&
       asBuffer(footer).readUInt32LE(footer.length - 8) === footer.length - 8,
     'The footer has an invalid size.',
   )
   requireBoundedThrift(footer)
-  const { row_groups, key_value_metadata } = parquetMetadata(new Uint8Array(footer).buffer, {
+  return parquetMetadata(new Uint8Array(footer).buffer, {
     geoparquet: false,
     parsers: { timestampFromMilliseconds: Number },
   })
-  const text = key_value_metadata?.find(({ key }) => key === INDEX_KEY)?.value
+}
+
+function entryOf({ key_value_metadata }: FileMetaData, wanted: string): string | undefined {
+  return key_value_metadata?.find(({ key }) => key === wanted)?.value
+}
+
+function groupsOf(metadata: FileMetaData): RowGroup[] {
+  const [{ row_groups }, text] = [metadata, entryOf(metadata, INDEX_KEY)]
   requireForm(text !== undefined, 'The footer has no list of row groups that this version knows.')
   const index = JSON.parse(text) as Omit<RowGroup, 'layout'>[]
   requireForm(index.length === row_groups.length, 'The footer has two different lists of row groups.')
