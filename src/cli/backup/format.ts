@@ -152,7 +152,7 @@ export async function readManifest(store: ObjectStore, id: string): Promise<Mani
 /** Validates the parsed content of a backup file against its schema. Throws DamagedBackupError if it does not match. */
 export async function checkShape(
   file: string,
-  kind: 'manifest' | 'spans' | ListName,
+  kind: 'manifest' | 'label' | 'spans' | ListName,
   content: unknown,
 ): Promise<void> {
   // Import the schemas lazily: they need a large library, which would slow down the start of all other commands.

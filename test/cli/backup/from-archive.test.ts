@@ -145,6 +145,12 @@ test('no erased record returns, even if its file does and the replacement is dam
   assert.equal(await fresh.exported('users'), exported)
   assert.deepEqual(fresh.broker.ports.topics.known('users')!.terms![1]!.starts, [3, 1])
 
+  // A clone that has not erased the key may upload it again, with a higher slot.
+  const ofClone = old[0]![0].replace(/-\d+(?=-\w+\.parquet$)/, '-99999')
+  cpSync(old[0]![0], ofClone)
+  await assert.rejects(restore('--rename users=again'), /two histories/)
+  rmSync(ofClone)
+
   writeFileSync(old[1]![0], 'A replaced file may be damaged.')
   assert.equal((await runHere(['backup', 'verify', target])).code, 0)
   writeFileSync(replacement!, '')

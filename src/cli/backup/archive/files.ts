@@ -2,7 +2,7 @@
 import { parseJsonIfValid } from '../../../base/json.ts'
 import type { ByteRange, ObjectStore } from '../../../base/object-store/store.ts'
 import { isInternalTopic, TOPIC_NAME } from '../../../base/topic.ts'
-import type { FileLabel } from '../../../services/log/archive/file-label.ts'
+import type { FileLabel } from '../../../services/log/port/file-label.ts'
 import {
   DamagedBlockError,
   FOOTER_BYTES_MAX,
@@ -14,7 +14,14 @@ import {
 import type { Segment } from '../../../services/log/port/copy.ts'
 import { encodeSegment, segmentsBetween } from '../../../services/log/records/segments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
-import { DamagedBackupError, PLAIN_BYTES_MAX, sha256Of, totalOf, type RecordBlock } from '../format.ts'
+import {
+  checkShape,
+  DamagedBackupError,
+  PLAIN_BYTES_MAX,
+  sha256Of,
+  totalOf,
+  type RecordBlock,
+} from '../format.ts'
 import type { BackupJob } from '../job.ts'
 
 export type ArchiveSource = Pick<BackupJob, 'store' | 'codec'>
@@ -137,8 +144,9 @@ async function findFooter(store: ObjectStore, { name, bytes }: ListedFile): Prom
 
 async function checkedLabel(text: string, file: ListedFile, groups: readonly RowGroup[]): Promise<FileLabel> {
   const label = parseJsonIfValid(text) as FileLabel
-  if ((await import('../schemas.ts')).shapeProblem('label', label) !== undefined)
-    throw new DamagedBlockError('has an invalid label')
+  await checkShape(file.name, 'label', label).catch((error: unknown) => {
+    throw error instanceof DamagedBackupError ? new DamagedBlockError('has an invalid label') : error
+  })
   const { topic, partition, from, next, start, end } = label
   if (
     topic.name !== file.topic ||

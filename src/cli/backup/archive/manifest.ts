@@ -1,7 +1,7 @@
 // Describes the archive of one cluster as a backup without groups, schedules, webhooks and keys (DESIGN.md).
 import { groupBy, mapConcurrently } from '../../../base/collections.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../base/topic-settings.ts'
-import type { FileLabel } from '../../../services/log/archive/file-label.ts'
+import type { FileLabel } from '../../../services/log/port/file-label.ts'
 import { namesText } from '../../process/text.ts'
 import { DamagedBackupError, type Manifest, type SavedTopic } from '../format.ts'
 import { BLOCKS_AT_ONCE } from '../job.ts'

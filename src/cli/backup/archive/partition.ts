@@ -1,7 +1,7 @@
 // Chooses, among all files in a partition's folder, those that its log would list (DESIGN.md#choosing-files).
 import { posix } from 'node:path'
 import { firstIndex } from '../../../base/collections.ts'
-import type { FileLabel } from '../../../services/log/archive/file-label.ts'
+import type { FileLabel } from '../../../services/log/port/file-label.ts'
 import { recordsOfSegment } from '../../../services/log/records/segments.ts'
 import { namesText } from '../../process/text.ts'
 import { DamagedBackupError, totalOf, type RecordBlock, type SavedPartition } from '../format.ts'
@@ -17,8 +17,6 @@ export interface ArchiveJob extends ArchiveSource {
 }
 
 export const EMPTY_PARTITION: SavedPartition = { start: 0, end: 0, blocks: [], rewrite: 0, copiedBelow: 0 }
-/** Two histories differ from their fork on, so the last offsets that they share are enough to compare. */
-const COMPARED_OFFSETS = 1_000
 
 /** Takes at least one file. Errors: DamagedBackupError. */
 export async function partitionOfFiles(
@@ -99,20 +97,23 @@ async function checkOneHistory(
     )
 }
 
-/** Whether two overlapping files have different records at one offset. A record that only one of them has may have been erased. */
+/**
+ * Whether the winner has a record that the loser has not, in the last blocks that overlap. Within one history, a newer file can only lack
+ * records. Two histories differ from their fork on, so the earlier blocks need no download.
+ */
 async function differ(job: ArchiveSource, winner: LabelledFile, loser: LabelledFile): Promise<boolean> {
   const next = Math.min(winner.next, loser.next)
   const blocks = [winner, loser].map((file) => file.blocks.findLast(({ from }) => from < next)!)
-  const from = Math.max(next - COMPARED_OFFSETS, ...blocks.map((block) => block.from))
+  const from = Math.max(...blocks.map((block) => block.from))
   const recordsOf = async (block: RecordBlock) =>
     (await readArchivedRange(job, { ...block, from, next })).flatMap(recordsOfSegment)
-  const kept = new Map((await recordsOf(blocks[0]!)).map((record) => [record.offset, record]))
-  const others = await recordsOf(blocks[1]!).catch((error: unknown) => {
-    if (error instanceof DamagedBackupError) return []
-    throw error
+  const older = await recordsOf(blocks[1]!).catch((error: unknown) => {
+    if (!(error instanceof DamagedBackupError)) throw error
   })
-  return others.some(({ offset, appendedAtMs, bytes }) => {
-    const record = kept.get(offset)
-    return record !== undefined && (record.appendedAtMs !== appendedAtMs || !record.bytes.equals(bytes))
+  if (older === undefined) return false
+  const byOffset = new Map(older.map((record) => [record.offset, record]))
+  return (await recordsOf(blocks[0]!)).some(({ offset, appendedAtMs, bytes }) => {
+    const record = byOffset.get(offset)
+    return record?.appendedAtMs !== appendedAtMs || !record.bytes.equals(bytes)
   })
 }

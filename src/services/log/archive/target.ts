@@ -10,7 +10,7 @@ import type { BlockCodec, RowGroup } from '../blocks/block.ts'
 import { type ClaimState, archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { FailedReads } from './failed-reads.ts'
-import { fileLabel, type LabelOffsets } from './file-label.ts'
+import { fileLabel, type LabelOffsets } from '../port/file-label.ts'
 
 /** The time limit of a request that transfers at most one row group. */
 export const SMALL_REQUEST_MS = 30_000
