@@ -213,6 +213,15 @@ export class Disk {
     await this.notes.write('replaces', { storeId: replaced })
   }
 
+  /** Becomes a snapshot of another disk, which has only what is durable there. */
+  copyFrom({ journal, index, identity, notes, wipeCount }: Disk): void {
+    this.journal.contents = journal.contents.copy()
+    this.index.contents = index.contents.copy()
+    this.identity = identity.copy()
+    this.notes = notes.copy()
+    this.wipeCount = wipeCount
+  }
+
   /** Takes a backup for `restore`. */
   copy(): void {
     const { journal, index, notes } = this

@@ -6,6 +6,7 @@ import type { ArchivedBlock } from '../../../src/services/log/records/archived-b
 import { recordsOfSegment } from '../../../src/services/log/records/segments.ts'
 import { Partition } from '../../../src/services/log/replica/partition.ts'
 import type { Model } from '../../workload/model.ts'
+import type { BrokerProcess } from '../brokers/broker/broker.ts'
 import type { BrokersContext } from '../brokers/context.ts'
 import { Violation } from '../harness/judge.ts'
 import { POLL_EVERY_MS } from '../harness/runner.ts'
@@ -22,6 +23,12 @@ interface Newest {
 
 /** Compares the bucket with the replicas' lists of files, and with the model (test/workload/README.md#the-archive). */
 export class ArchiveOracle {
+  /** The files that a clone has uploaded. The original's erasures do not reach them. */
+  readonly cloneFiles = new Set<string>()
+  /** A clone's brokers, and what the original listed when the clone's first claim appeared. */
+  #clone:
+    | { readonly brokers: BrokersContext['brokers']; readonly lists: ReadonlyMap<string, Newest> }
+    | undefined
   readonly #context: BrokersContext
   readonly #store: SimulatedStore
   readonly #model: () => Model | undefined
@@ -69,6 +76,12 @@ export class ArchiveOracle {
     return undefined
   }
 
+  /** Call it when a clone has shown itself. From then on, the original must spare each file of the clone that it had not given up before. */
+  protectClone(brokers: BrokersContext['brokers']): void {
+    this.#check()
+    this.#clone ??= { brokers, lists: new Map(this.#present) }
+  }
+
   get #files(): string[] {
     return [...this.#store.bucket.files.keys()].filter((name) => name.endsWith('.parquet'))
   }
@@ -100,6 +113,23 @@ export class ArchiveOracle {
         const bytes = this.#store.bucket.files.get(name)?.bytes.length
         this.#demand(bytes === block.bytes, () => `the listed file ${name} does not exist`)
       }
+    for (const { process } of this.#clone?.brokers.values() ?? [])
+      if (process !== undefined) this.#checkClone(process)
+  }
+
+  #checkClone({ composition }: BrokerProcess): void {
+    const { metadata, registry } = composition.node
+    for (const topic of metadata.topics())
+      for (const { group, partition } of topic.partitions) {
+        const folder = `${metadata.clusterId}/${archiveFolderOf(topic, partition)}`
+        const shared = this.#clone!.lists.get(folder)?.list.map(fileNameOf)
+        if (shared === undefined) continue
+        for (const file of registry.get(group, Partition)?.archivedBlocks.list.map(fileNameOf) ?? []) {
+          const name = `${folder}/${file}`
+          if (shared.includes(file) || this.cloneFiles.has(name))
+            this.#demand(this.#store.bucket.files.has(name), () => `the clone has lost its file ${name}`)
+        }
+      }
   }
 
   #observe(folder: string, topicId: string, partition: Partition): void {
@@ -129,7 +159,7 @@ export class ArchiveOracle {
       ({ erasedAtMs }) => erasedAtMs !== undefined,
     )
     if (erased.length === 0) return
-    for (const name of this.#files) {
+    for (const name of this.#files.filter((each) => !this.cloneFiles.has(each))) {
       if (!this.#contents.has(name))
         this.#contents.set(name, idsIn(this.#store.bucket.files.get(name)!.bytes))
       const ids = await this.#contents.get(name)!

@@ -49,6 +49,7 @@ export class SimulatedStore {
   pendingCount = 0
   /** Called just before a broker's request. */
   onRequest = (): void => {}
+  onCreated = (_name: string): void => {}
   readonly #context: BrokersContext
   readonly #faults: StoreFaults
   readonly #random: Random
@@ -92,7 +93,8 @@ export class SimulatedStore {
       })
     const store: ObjectStore = {
       target: bucket.target,
-      put: (name, bytes, timeoutMs) => request(`PUT ${name}`, () => bucket.put(name, bytes), timeoutMs),
+      put: (name, bytes, timeoutMs) =>
+        request(`PUT ${name}`, () => bucket.put(name, bytes).then(() => this.onCreated(name)), timeoutMs),
       get: (name, range, timeoutMs) =>
         request(`GET ${name}`, async () => this.#flip(name, await bucket.get(name, range)), timeoutMs),
       list: (folder) => request(`LIST ${folder}`, () => bucket.list(folder)),

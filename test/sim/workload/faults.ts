@@ -17,6 +17,7 @@ import { OWN_TOPIC_PREFIX } from '../brokers/oracles/settled.ts'
 import { crash, type Fault, type FaultTools } from '../harness/faults.ts'
 import { replaced, together, wrapping } from '../harness/mutant.ts'
 import { drawStoreFaults, type StoreFaults } from './archive-store.ts'
+import { drawCloneAct, type CloneAct } from './clone.ts'
 
 type Tools = FaultTools<BrokersContext, SimulatedBroker>
 
@@ -38,6 +39,8 @@ export interface AimedFaults {
   readonly store: StoreFaults
   /** The archive reads, and ends a row group or a file, after a few records. */
   readonly hasTinyBlocks: boolean
+  /** What a clone that shares the archive does. Undefined if there is none. */
+  readonly clone: CloneAct | undefined
 }
 
 export function drawAimedFaults(random: Random, { features }: Plan): AimedFaults {
@@ -53,6 +56,7 @@ export function drawAimedFaults(random: Random, { features }: Plan): AimedFaults
     isForgetful: random.chance(0.3),
     store: drawStoreFaults(random),
     hasTinyBlocks: random.chance(0.5),
+    clone: features.includes('archive') ? drawCloneAct(random.fork('clone')) : undefined,
   }
 }
 

@@ -23,6 +23,7 @@ import { NO_MUTANT } from '../harness/mutant.ts'
 import { PROGRESS_MAX_MS, type RunOptions } from '../harness/runner.ts'
 import { ArchiveOracle } from './archive-oracle.ts'
 import { SimulatedStore } from './archive-store.ts'
+import { Clone } from './clone.ts'
 import { drawAimedFaults, installInnerFaults, installTinyBlocks, timedFaults } from './faults.ts'
 import type { WorkloadMutant } from './mutants/mutant.ts'
 import { VirtualNetwork } from './virtual-network.ts'
@@ -50,6 +51,7 @@ export async function simulate(
   const swarm = { ...drawSwarm(random.fork('swarm'), plan), ...mutant.swarm }
   const endings: (() => unknown)[] = []
   let workload: Workload | undefined
+  let clone: Clone | undefined
 
   const newWorkload: NewWorkload = (clients, runner, injected) => {
     const { context } = clients
@@ -63,6 +65,8 @@ export async function simulate(
       ? new SimulatedStore(context, aimed.store, random.fork('store'))
       : undefined
     const oracle = store && new ArchiveOracle(context, store, () => workload?.model)
+    clone = store && aimed.clone && new Clone(context, store, oracle!, random.fork('clone'))
+    endings.push(() => clone?.stop())
     if (store !== undefined && aimed.hasTinyBlocks) endings.push(installTinyBlocks())
     for (const broker of context.brokers.values()) {
       if (store !== undefined) broker.openArchive = () => store.open(broker)
@@ -75,13 +79,16 @@ export async function simulate(
         {
           ...(await targetOf(clients, random)),
           explainsDamage: (text) => store?.namesFlipped(text) === true,
-          whyNotArchived: () => oracle?.whyNotAtRest(),
+          whyNotArchived: () => clone?.whyNotGone() ?? oracle?.whyNotAtRest(),
         },
         plan,
         random.fork('actors'),
         OWN_TOPIC_PREFIX.slice(0, -1),
       )
-      workload.onLoading = () => (state = 'loading')
+      workload.onLoading = () => {
+        if (state === 'starting') clone?.run(aimed.clone!).catch((error: unknown) => context.failed(error))
+        state = 'loading'
+      }
       await workload.run()
       state = 'over'
     }
@@ -112,7 +119,11 @@ export async function simulate(
       ...report,
       effects,
       lines: isTraced ? [JSON.stringify({ plan, aimed, swarm }), ...report.lines] : [],
-      statistics: { records: workload?.recordCount ?? 0, 'virtual ms': report.statistics['virtual ms'] },
+      statistics: {
+        records: workload?.recordCount ?? 0,
+        'clones noticed': Number(clone?.wasNoticed === true),
+        'virtual ms': report.statistics['virtual ms'],
+      },
     }
   } finally {
     for (const end of endings.reverse()) await end()

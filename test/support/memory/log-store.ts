@@ -16,6 +16,12 @@ export class MemoryIdentityFile implements IdentityFile {
   async write(identity: StoreIdentity): Promise<void> {
     this.#identity = identity
   }
+
+  copy(): MemoryIdentityFile {
+    const copy = new MemoryIdentityFile()
+    copy.#identity = this.#identity
+    return copy
+  }
 }
 
 export class MemoryNotes implements Notes {

@@ -62,6 +62,7 @@ export class SimulatedBroker {
   #isRemoved = false
   /** The broker did not bootstrap the cluster, or was removed and returns as a new member. */
   #isJoiner: boolean
+  #isClone = false
   #drawnIds = 0
   #firstHeartbeatMs = 0
 
@@ -126,6 +127,16 @@ export class SimulatedBroker {
   /** Counts starts and ends of the process. */
   get incarnation(): number {
     return this.machine.incarnation
+  }
+
+  /** A stopped broker in another network, with a snapshot of this one's disk. Its random ids begin with `clone-`. */
+  clone(context: BrokersContext, random: Random): SimulatedBroker {
+    const copy = new SimulatedBroker({ broker: this.id, store: this.disk.storeId }, context, random)
+    copy.disk.copyFrom(this.disk)
+    copy.machine.incarnation = this.incarnation
+    copy.#isJoiner = this.#isJoiner
+    copy.#isClone = true
+    return copy
   }
 
   /** During a shutdown, the start is deferred until the process has ended. */
@@ -205,7 +216,11 @@ export class SimulatedBroker {
     transport.namesStoreFromMs = this.#context.queue.nowMs + this.#firstHeartbeatMs
     this.#firstHeartbeatMs = 0
     const composition = new Composition({
-      config: brokerConfig(this.#context, this.id, this.#seeds()),
+      // The receivers of webhooks are in the original's network.
+      config: {
+        ...brokerConfig(this.#context, this.id, this.#seeds()),
+        ...(this.#isClone && { webhooks: { allow: [] } }),
+      },
       store,
       transport,
       secrets: fixedSecrets(),
@@ -214,7 +229,7 @@ export class SimulatedBroker {
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,
       bootId,
-      newId: () => `id-${this.id}-${++this.#drawnIds}`,
+      newId: () => `${this.#isClone ? 'clone' : 'id'}-${this.id}-${++this.#drawnIds}`,
       logger,
       stages: NO_STAGES,
       exchangeMs: this.#context.swarm.exchangeMs,

@@ -8,9 +8,11 @@ import { PARQUET_MAGIC } from '../../../../src/services/log/blocks/block.ts'
 import { ArchivedBlocks } from '../../../../src/services/log/records/archived-blocks.ts'
 import { CommittedRecords } from '../../../../src/services/log/replica/committed-records.ts'
 import { Partition } from '../../../../src/services/log/replica/partition.ts'
+import { MetadataGroup } from '../../../../src/services/metadata/machine/metadata-group.ts'
 import type { Feature, Plan } from '../../../workload/plan.ts'
 import { replaced, replacingGetter, together, wrapping } from '../../harness/mutant.ts'
 import type { StoreFaults } from '../archive-store.ts'
+import type { CloneAct } from '../clone.ts'
 import { CALM, type WorkloadMutant } from './mutant.ts'
 
 const NO_FAULTS = {
@@ -34,6 +36,28 @@ function archived(
     plan: { ...CALM.plan, features: ['archive' as const, ...features], partitions: 1, pauseMs: 300, ...plan },
     aimed: { ...CALM.aimed, store: { ...NO_FAULTS, ...store }, hasTinyBlocks: false },
   }
+}
+
+function cloned(clone: CloneAct, store: Partial<StoreFaults> = {}, features: Feature[] = []) {
+  const { aimed, ...rest } = archived(store, features)
+  // Tiny files are not replaced by longer ones, so both sides keep listing the same files.
+  return { ...rest, aimed: { ...aimed, clone, hasTinyBlocks: true } }
+}
+
+/** A controller takes no notice of the claims that its metadata lacks, if the name of its own claim begins like this. */
+function ignoringRivals(prefix: string) {
+  return wrapping(
+    MetadataGroup,
+    'submit',
+    (submit) =>
+      (command, ...rest) =>
+        submit(
+          command.kind === 'renewArchiveClaim' && command.id.startsWith(prefix)
+            ? { ...command, hasRival: false }
+            : command,
+          ...rest,
+        ),
+  )
 }
 
 /** Changes what the leader uploads. It works only with one broker, where a group has one replica. */
@@ -161,7 +185,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
   {
     // The pages of a row group also have gzip's checksum.
     name: 'skips-footer-hash',
-    firstSeed: 29,
+    firstSeed: 32,
     about: 'A reader parses a footer without comparing it with the hash in the list.',
     ...archived({ flipRate: 0.9 }),
     install() {
@@ -242,5 +266,29 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
       replacingGetter(ArchiveTarget, 'lateUploadMs', () => 0),
       WITHOUT_GRACE,
     ),
+  },
+  {
+    name: 'clone-ignores-claims',
+    about:
+      'A clone takes no notice of the claims of its original, and empties the folder of a topic that it has deleted.',
+    symptom: /the listed file \S+ does not exist/,
+    ...cloned('deletes'),
+    install: ignoringRivals('clone-'),
+  },
+  {
+    name: 'original-ignores-claims',
+    firstSeed: 7,
+    about: 'A cluster takes no notice of the claims of its clone, and deletes the files that it has trimmed.',
+    symptom: /the clone has lost its file/,
+    ...cloned('idles', {}, ['trims']),
+    install: ignoringRivals('id-'),
+  },
+  {
+    name: 'grace-ends-by-time',
+    firstSeed: 11,
+    about: 'A deletion waits for its time, but not until the controller has looked for rivals.',
+    symptom: /the listed file \S+ does not exist|the clone has lost its file/,
+    ...cloned('trims', { slowRate: 0.1 }, ['trims']),
+    install: wrapping(ArchiveTarget, 'hasEnoughClaims', () => () => true),
   },
 ]
