@@ -1,13 +1,13 @@
 // Lists the backups of a target, and picks the one that the user asked for.
+import { sh } from '../../base/codec/shell-word.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
 import { matchesPattern } from '../../services/access/key-patterns.ts'
-import { sh } from '../../base/codec/shell-word.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText, printable } from '../process/text.ts'
 import {
-  countFrom,
   backupIds,
   blocksOf,
+  countFrom,
   DamagedBackupError,
   manifestFile,
   readManifest,

@@ -1,3 +1,4 @@
+import type { ObjectStore } from '../../base/object-store/store.ts'
 import { REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { RETRY_MS } from '../process/arguments.ts'
@@ -8,33 +9,32 @@ import { backupSummary, isTopicChosen, type BackupSummary } from './catalog.ts'
 import { topicProblem } from './checks.ts'
 import { chosenTopics, saveCut } from './cut.ts'
 import {
-  type Block,
-  unlessDamaged,
-  secondOf,
-  readManifest,
-  newestFirst,
-  manifestFile,
   backupIds,
   blocksOf,
   BlockWriter,
+  manifestFile,
   newBackupId,
+  newestFirst,
+  readManifest,
+  secondOf,
   storedBlocks,
+  unlessDamaged,
   withSpans,
   writeManifest,
+  type Block,
   type Manifest,
   type SavedTopic,
 } from './format.ts'
 import type { BackupJob } from './job.ts'
 import {
-  MARK_RENEWAL_MS,
-  isSameSeries,
   deleteUnusedBlocks,
+  isSameSeries,
+  MARK_RENEWAL_MS,
   pruneBackups,
   whileMarked,
   type Pruned,
 } from './prune.ts'
 import { readClosing, requireNoSuccessor, type Closing } from './switch.ts'
-import type { ObjectStore } from '../../base/object-store/store.ts'
 
 export interface BackupOptions {
   readonly topics?: readonly string[] | undefined

@@ -1,19 +1,19 @@
 // Reads the topics of a running cluster in the order that makes them a consistent cut. DESIGN.md gives the reason for each step.
 import type { Schemas } from 'synod-client/api'
+import { groupBy, mapConcurrently } from '../../base/collections.ts'
+import { standbyStateOf } from '../../base/standby.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 import { TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
 import { listTopics } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { groupBy, mapConcurrently } from '../../base/collections.ts'
-import { standbyStateOf } from '../../base/standby.ts'
+import { BoundsReader } from './bounds.ts'
 import { isTopicChosen } from './catalog.ts'
 import type { OmittedTopic, SavedTopic } from './format.ts'
 import { BLOCKS_AT_ONCE, type SavingJob } from './job.ts'
 import { saveSchedules, saveWorkers } from './save-lists.ts'
 import { PartitionSaver, ShortLogError, type IsDecided } from './save-records.ts'
-import { BoundsReader } from './bounds.ts'
 
 type LiveTopic = Schemas['TopicSummary']
 

@@ -3,9 +3,9 @@ import { createHash, randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import type { Schemas } from 'synod-client/internal/tools-api'
+import { groupBy } from '../../base/collections.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
-import { groupBy } from '../../base/collections.ts'
 import type { BlockBuilder } from '../../services/log/blocks/block.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
@@ -33,6 +33,8 @@ export interface RecordBlock extends Block {
   readonly spans?: Block | undefined
   /** The block lacks the records of a transaction that was still open, so no later backup may reuse it. */
   readonly isPartial?: true | undefined
+  /** Set if the block is only a range of a file in an archive. `sha256` is then that of the footer, and `bytes` the size of the range. */
+  readonly archivedFileBytes?: number
 }
 
 export interface SavedPartition {
@@ -67,6 +69,8 @@ export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' 
   readonly lists: Readonly<Record<ListName, readonly Block[]>>
   /** The dead-letter topics of this topic's groups. */
   readonly deadLetterTopics: readonly string[]
+  /** Set if the topic is derived from the files of an archive. `error` says why those cannot be restored. */
+  readonly fromArchive?: { readonly error?: CommandError }
 }
 
 export interface SavedAccess {
@@ -107,10 +111,12 @@ export const PLAIN_BYTES_MAX = 64 * 1024 * 1024
 
 /** A file of a backup is missing, or is not what was written. */
 export class DamagedBackupError extends CommandError {
-  constructor(file: string, what: string) {
-    super(EXIT.dataFolder, `${file} ${what}.`, {
-      hint: 'The backup is damaged. `synod backup verify --all` shows which backups and topics are intact.',
-    })
+  constructor(
+    file: string,
+    what: string,
+    hint = 'The backup is damaged. `synod backup verify --all` shows which backups and topics are intact.',
+  ) {
+    super(EXIT.dataFolder, `${file} ${what}.`, { hint })
   }
 }
 
@@ -182,7 +188,7 @@ export function unlessDamaged(error: unknown): undefined {
 /** Validates the parsed content of a backup file against its schema. Throws DamagedBackupError if it does not match. */
 export async function checkShape(
   file: string,
-  kind: 'manifest' | 'spans' | ListName,
+  kind: 'manifest' | 'label' | 'spans' | ListName,
   content: unknown,
 ): Promise<void> {
   // Import the schemas lazily: they need a large library, which would slow down the start of all other commands.

@@ -3,13 +3,13 @@ import { mapConcurrently } from '../../base/collections.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
 import { backupSummary, readCatalog, type BackupSummary } from './catalog.ts'
 import {
-  unlessDamaged,
-  readManifest,
   backupIds,
   BLOCK_FILE,
   blocksOf,
   manifestFile,
   MARK_FILE,
+  readManifest,
+  unlessDamaged,
 } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 

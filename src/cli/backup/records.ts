@@ -2,11 +2,11 @@
 import { COPY_SEGMENTS_MAX, COPY_TYPE, type Segment } from '../../services/log/port/copy.ts'
 import { segmentsWithout } from '../../services/log/records/segments.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
+import type { PartitionBounds } from './bounds.ts'
 import { readRecordBlock, readSpans } from './checks.ts'
+import { countFrom } from './format.ts'
 import type { BackupJob } from './job.ts'
 import type { CutPartition } from './until.ts'
-import type { PartitionBounds } from './bounds.ts'
-import { countFrom } from './format.ts'
 
 export interface PartitionName {
   readonly topic: string

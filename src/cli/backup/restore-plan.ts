@@ -1,17 +1,17 @@
 // Decides what a restore does, and finds every foreseeable problem before anything is written.
-import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
+import { sh } from '../../base/codec/shell-word.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { plural } from '../../base/display/words.ts'
 import { majority } from '../../base/majority.ts'
+import { belongsToStandby, isStandbyCopy } from '../../base/standby.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted, leaderDomainsOf } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
-import { type ClusterClient, dataOf } from '../client/cluster-client.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { mapConcurrently } from '../../base/collections.ts'
-import { isStandbyCopy, belongsToStandby } from '../../base/standby.ts'
 import { namesText } from '../process/text.ts'
 import { contentsOf, isTopicChosen } from './catalog.ts'
 import { readList, topicProblem } from './checks.ts'
@@ -86,7 +86,9 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
-  const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
+  // An archive keeps its id while it changes, so there a name may come to mean another topic.
+  const originOf = ({ name, id, fromArchive }: SavedTopic) =>
+    `restore ${options} (${sha256Of(fromArchive === undefined ? name : id).slice(0, 8)})`
   // List linearizably: a lagging broker would still show a topic that was deleted to make way for the restore.
   const listed = await listTopics(job.cluster, '', { consistency: 'linearizable' })
   const existing = new Map(listed.map((topic) => [topic.name, topic]))
@@ -161,6 +163,7 @@ async function errorOf(
 ): Promise<CommandError | undefined> {
   const problem = topicProblem(topic)
   if (problem !== undefined) return new CommandError(EXIT.dataFolder, `It ${problem}.`)
+  if (topic.fromArchive !== undefined) return topic.fromArchive.error
   const missing = blocksOf(topic).find((block) => !isStored(block))
   if (missing !== undefined) return new DamagedBackupError(missing.file, 'is missing or has the wrong size')
   try {

@@ -1,13 +1,13 @@
 // Narrows a backup to the part that `restore --until` restores, while keeping it consistent (DESIGN.md).
+import { mapConcurrently } from '../../base/collections.ts'
 import type { TransactionSpan } from '../../services/log/port/copy.ts'
 import { recordsOfSegment } from '../../services/log/records/segments.ts'
 import { TRANSACTION_LIMITS, TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
-import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { readList, readRecordBlock, readSpans } from './checks.ts'
 import {
-  unlessDamaged,
   newestFirst,
+  unlessDamaged,
   type Block,
   type Manifest,
   type RecordBlock,

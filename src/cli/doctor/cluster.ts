@@ -1,10 +1,10 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
-import { standbyStateOf, standbyAgeMs, STANDBY_TOPIC, STANDBY_AGE_MS_MAX } from '../../base/standby.ts'
+import { STANDBY_AGE_MS_MAX, STANDBY_TOPIC, standbyAgeMs, standbyStateOf } from '../../base/standby.ts'
+import { durationText } from '../../base/time/duration.ts'
 import { isArchiveWork } from './archive.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import type { PartitionView, BrokerView, ProbedCluster } from './probe.ts'
-import { durationText } from '../../base/time/duration.ts'
+import type { BrokerView, PartitionView, ProbedCluster } from './probe.ts'
 
 /** The largest clock difference without a warning. It allows for network delay and the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000

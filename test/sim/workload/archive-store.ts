@@ -49,6 +49,7 @@ export class SimulatedStore {
   pendingCount = 0
   /** Called just before a broker's request. */
   onRequest = (): void => {}
+  onCreated = (_name: string): void => {}
   readonly #context: BrokersContext
   readonly #faults: StoreFaults
   readonly #random: Random
@@ -92,20 +93,21 @@ export class SimulatedStore {
       })
     const store: ObjectStore = {
       target: bucket.target,
-      put: (name, bytes, timeoutMs) => request(`PUT ${name}`, () => bucket.put(name, bytes), timeoutMs),
+      put: (name, bytes, timeoutMs) =>
+        request(`PUT ${name}`, () => bucket.put(name, bytes).then(() => this.onCreated(name)), timeoutMs),
       get: (name, range, timeoutMs) =>
         request(`GET ${name}`, async () => this.#flip(name, await bucket.get(name, range)), timeoutMs),
       list: (folder) => request(`LIST ${folder}`, () => bucket.list(folder)),
       remove: (name) => request(`DELETE ${name}`, () => bucket.remove(name)),
       keepsVersions: () => bucket.keepsVersions(),
     }
-    const encodeFooter: BlockCodec['encodeFooter'] = async (groups) => {
+    const encodeFooter: BlockCodec['encodeFooter'] = async (...given) => {
       if (this.#chance(this.#faults.slowCodecRate)) {
         const delayMs = this.#random.between(0, SLOW_MS_MAX)
         if (this.#random.chance(0.7)) this.#lendLeaderships(broker, 0.95 * delayMs)
         await new Promise<void>((resolve) => later(delayMs, resolve))
       }
-      return PARQUET.encodeFooter(groups)
+      return PARQUET.encodeFooter(...given)
     }
     return { store, codec: { ...PARQUET, encodeFooter } }
   }

@@ -118,3 +118,25 @@ test('no recipe creates a topic that the README or the tour has already made wit
   for (const topic of created)
     assert.doesNotMatch(earlier, new RegExp(`(topics/|create |produce )${topic}\\b`))
 })
+
+test('the drill of docs/guides/second-region.md works as written', { skip: without }, async (t) => {
+  const drill = readFileSync('docs/guides/second-region.md', 'utf8').split('\n## The drill\n')[1]!
+  const [east, west] = await freePorts(2)
+  const blocks = drill.split('```\n').filter((_, index) => index % 2 === 1)
+  // The script waits where the guide tells its reader to.
+  const code = blocks
+    .join('')
+    .replaceAll(
+      /^synod dev .*--port (\d+).*/gm,
+      '$&\nuntil curl -sf localhost:$1/readyz >&2; do sleep 0.2; done',
+    )
+    .replaceAll(
+      /^(.* (\S+) --follow .*)&$/gm,
+      '$1> $2.log &\nuntil grep -qs Copied $2.log; do sleep 0.2; done',
+    )
+    .replaceAll(/^synod tail .*/gm, '$& | cut -d " " -f 2 | xargs >> read')
+    .replaceAll(/\b8[01]80\b/g, (port) => String(port === '8080' ? east : west))
+    .replaceAll('synod ', 'npx synod ')
+  const shown = '…\none two\none two three\none two three five\n'
+  await new Reader(t).follow({ language: 'sh', code: `${code}wait\ncat read\n`, line: 1, shown })
+})

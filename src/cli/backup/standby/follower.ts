@@ -16,9 +16,9 @@ import type { BackupJob } from '../job.ts'
 import { fitterFor, type RestoreSpec, type TopicToFill } from '../restore-plan.ts'
 import { fillTopics, type FailedTopic } from '../restore.ts'
 import { PromotedTargetError, readSuccessor } from '../switch.ts'
+import { prepareCopy, removeStandbyTopic } from '../topics.ts'
 import { newestFor, settledPart } from './series.ts'
 import { changeStandby, firstState, readStandby } from './state.ts'
-import { prepareCopy, removeStandbyTopic } from '../topics.ts'
 
 /** A follower renews its lease this often. Another one takes over after `MISSED_RENEWALS_MAX` times as long. */
 export const RENEWAL_MS = 5_000

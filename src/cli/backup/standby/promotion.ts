@@ -13,9 +13,9 @@ import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from '../job.ts'
 import { planRestore, type PlannedTopic, type RestorePlan, type RestoreSpec } from '../restore-plan.ts'
 import { restoreTopics, type RestoreOutcome } from '../restore.ts'
 import { PROMOTED_FILE, PromotedTargetError, readSuccessor, writeSuccessor } from '../switch.ts'
+import { prepareCopy, removeStandbyTopic, withTopic } from '../topics.ts'
 import { canGrowInto, isBuiltOn, newestFor, seriesIdOf } from './series.ts'
 import { changeStandby, firstState, ownTopicsError, readStandby } from './state.ts'
-import { prepareCopy, removeStandbyTopic, withTopic } from '../topics.ts'
 
 export interface PromoteSpec extends RestoreSpec {
   /** The operator's choice of a backup. The promotion then accepts that it is older than the copies, or that some of its topics fail. */

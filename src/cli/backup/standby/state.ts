@@ -8,8 +8,8 @@ import { namesText } from '../../process/text.ts'
 import { chooseBackup, readCatalog } from '../catalog.ts'
 import type { BackupJob } from '../job.ts'
 import type { RestoreSpec } from '../restore-plan.ts'
-import { seriesIdOf } from './series.ts'
 import { withTopic } from '../topics.ts'
+import { seriesIdOf } from './series.ts'
 
 /** Undefined if the cluster is not a standby. */
 export function readStandby(cluster: ClusterClient): Promise<StandbyState | undefined> {

@@ -1,28 +1,29 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { plural } from '../../../base/display/words.ts'
 import { A_PAST_TIME, parsePastTime, timeText } from '../../../base/time/timestamp.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
 import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../backup/catalog.ts'
-import { type CreatedBackup, createBackup, type BackupOptions } from '../../backup/create.ts'
+import { createBackup, type BackupOptions, type CreatedBackup } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
-import { verifyBackups } from '../../backup/verify.ts'
-import { reopenTopics, closeTopics } from '../../backup/switch.ts'
 import type { BackupJob } from '../../backup/job.ts'
-import { RETRY_MS, durationArgument, countUpTo, retryForOption } from '../../process/arguments.ts'
+import { closeTopics, reopenTopics } from '../../backup/switch.ts'
+import { verifyBackups } from '../../backup/verify.ts'
+import { countUpTo, durationArgument, RETRY_MS, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { namesText } from '../../process/text.ts'
 import { withAdminOptions } from '../options.ts'
-import { withAdvice, restoreBackup, type RestoreOptions } from './restore.ts'
+import { listArchives, verifyArchives } from './archives.ts'
+import { restoreBackup, withAdvice, type RestoreOptions } from './restore.ts'
 import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
+import { backUpEvery, followBackups, FREQUENT_KEEP } from './standby.ts'
 import { backupsText, createdText, detailsText, integrityText } from './text.ts'
-import { FREQUENT_KEEP, followBackups, backUpEvery } from './standby.ts'
-import { sh } from '../../../base/codec/shell-word.ts'
 
 const TARGET = ['<target>', 'a folder, or s3://bucket/prefix'] as const
 const WHICH = 'an id, a day such as 2026-01-31 (UTC), or yesterday'
 /** A standby has all topics of its backups, as they are. */
-const PARTIAL = ['topics', 'rename', 'until', 'onlyApiKeys']
+const PARTIAL = ['topics', 'rename', 'until', 'onlyApiKeys', 'allowGaps']
 
 const HELP = `
 Examples:
@@ -51,6 +52,8 @@ Examples:
   A standby in a second region, and its promotion:
     synod backup restore s3://standby/eu --follow
     synod backup restore s3://standby/eu --promote --api-keys all
+  The records of a lost cluster, from its --archive-target:
+    synod backup restore s3://acme-archive/synod
 
 A restore never overwrites a topic. If it is interrupted, run it again.`
 
@@ -140,6 +143,7 @@ function addRestore(restore: Command, output: Output): void {
           'off',
         ]),
       )
+      .option('--allow-gaps', 'from an archive: restore a topic even if some of its files are missing')
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--no-archive', 'turn the archive of the topics off, and keep all their records on the disks')
       .addOption(
@@ -215,6 +219,7 @@ async function list(
   output: Output,
 ): Promise<void> {
   const run = new BackupRun(target, options, output)
+  if (await listArchives(run, options)) return
   const catalog = await readCatalog(run.store)
   if (options.backup !== undefined) {
     const { id } = await chooseBackup(run.store, catalog, options)
@@ -234,6 +239,7 @@ interface VerifyOptions extends RunOptions {
 
 async function verify(target: string, options: VerifyOptions, output: Output): Promise<void> {
   const run = new BackupRun(target, options, output)
+  if (await verifyArchives(run, options)) return
   const { store } = run
   const ids =
     options.all === true

@@ -1,6 +1,6 @@
 import { pages } from 'synod-client/api'
-import { groupBy } from '../../../base/collections.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
+import { groupBy } from '../../../base/collections.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
   backupSummary,
@@ -8,8 +8,8 @@ import {
   isTopicChosen,
   omissionText,
   readCatalog,
-  type BackupSummary,
   type BackupQuery,
+  type BackupSummary,
 } from '../../backup/catalog.ts'
 import { readManifest, type Manifest, type SavedAccess, type SavedTopic } from '../../backup/format.ts'
 import type { BackupJob } from '../../backup/job.ts'
@@ -21,14 +21,15 @@ import {
   type FailedTopic,
   type RestoreOutcome,
 } from '../../backup/restore.ts'
+import { Promotion } from '../../backup/standby/promotion.ts'
+import { readClosing } from '../../backup/switch.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { isProblemWith, isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { namesText } from '../../process/text.ts'
+import { chosenArchive } from './archives.ts'
 import type { BackupRun, ClusterRunOptions } from './run.ts'
 import { accessText, backupTitle, restoredText } from './text.ts'
-import { Promotion } from '../../backup/standby/promotion.ts'
-import { readClosing } from '../../backup/switch.ts'
 
 export interface RestoreOptions extends ClusterRunOptions, BackupQuery, RestoreSpec {
   readonly apiKeys?: readonly string[]
@@ -39,8 +40,7 @@ export interface RestoreOptions extends ClusterRunOptions, BackupQuery, RestoreS
 
 export async function restoreBackup(run: BackupRun, options: RestoreOptions): Promise<void> {
   const job = run.jobAt(options.cluster)
-  const { backup, series, promotion } = await chooseSource(job, options)
-  run.note(backupTitle(backup))
+  const { backup, series, promotion } = await chooseSource(run, job, options)
   const plan = await (promotion?.plan() ??
     planRestore(job, backup, options.onlyApiKeys === true ? { topics: [] } : options))
   if (backup.omitted !== undefined) run.warn(omissionText(backup.omitted))
@@ -91,14 +91,18 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
   print(outcome, access)
 }
 
-/** The backup to restore, and those of its series, the oldest first. */
-async function chooseSource(job: BackupJob, options: RestoreOptions) {
+/** Chooses and announces the backup or the archive to restore. `series` has the related backups, the oldest first. */
+async function chooseSource(run: BackupRun, job: BackupJob, options: RestoreOptions) {
   const promotion = options.promote === true ? await Promotion.choose(job, options) : undefined
+  const archive = promotion === undefined ? await chosenArchive(run, options, job.cluster) : undefined
+  if (archive !== undefined) return { backup: archive, series: [backupSummary(archive)], promotion }
   // A promotion is urgent, and normally needs only the newest manifest.
-  if (promotion !== undefined && options.backup === undefined)
-    return { backup: promotion.backup, series: [backupSummary(promotion.backup)], promotion }
-  const catalog = await readCatalog(job.store)
+  const catalog =
+    promotion !== undefined && options.backup === undefined
+      ? { backups: [backupSummary(promotion.backup)], damaged: [] }
+      : await readCatalog(job.store)
   const backup = promotion?.backup ?? (await chooseBackup(job.store, catalog, options))
+  run.note(backupTitle(backup))
   return { backup, series: catalog.backups.filter((each) => isSameSeries(each, backup)), promotion }
 }
 

@@ -5,12 +5,12 @@ import { CodecThread } from '../../../services/log/blocks/codec-thread.ts'
 import type { BackupJob, BackupReporter, SkippedItem } from '../../backup/job.ts'
 import { openRetryingStore } from '../../backup/retrying-store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
+import { warningText } from '../../client/owned-work.ts'
 import type { RetryPolicy } from '../../client/retry.ts'
 import { RETRY_MS } from '../../process/arguments.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
 import { printable } from '../../process/text.ts'
-import { warningText } from '../../client/owned-work.ts'
 
 export interface RunOptions {
   readonly json?: boolean

@@ -1,8 +1,7 @@
 import { z } from '@hono/zod-openapi'
-
-import { parseTimestamp } from '../../../../base/time/timestamp.ts'
 import { mapConcurrently } from '../../../../base/collections.ts'
 import { SynodError } from '../../../../base/errors.ts'
+import { parseTimestamp } from '../../../../base/time/timestamp.ts'
 import {
   COPY_BOUNDS_MAX,
   COPY_BYTES_MAX,
@@ -12,16 +11,16 @@ import {
   COPY_TYPE,
 } from '../../../../services/log/port/copy.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
+import { isClosedForGood } from '../../../service/read/end.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
-import { topicParams, flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
+import { topicIdSchema } from '../../api/group-schemas.ts'
+import { flagParameter, integerParameter, partitionParams, topicParams } from '../../api/parameters.ts'
 import { ARCHIVE_CODES, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { count, givenTime } from '../../api/schemas.ts'
-import { topicIdSchema } from '../../api/group-schemas.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { reserveUntilSent, sendResponse } from '../../server/response.ts'
 import { findTopicPartition } from '../partitions.ts'
-import { isClosedForGood } from '../../../service/read/end.ts'
 
 const COPY_PATH = '/v1/topics/{topic}/partitions/{partition}/copy'
 const COPY_CODES = [...PARTITION_MISSING, 'upgrade-unfinished', 'replica-damaged', ...UNREACHABLE] as const
