@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { execSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { followExamples } from './examples.ts'
 import { Reader } from '../../docs/reader.ts'
 import { snippetsOf } from '../../docs/snippets.ts'
@@ -121,7 +122,7 @@ test('no recipe creates a topic that the README or the tour has already made wit
 
 test('the drill of docs/guides/second-region.md works as written', { skip: without }, async (t) => {
   const drill = readFileSync('docs/guides/second-region.md', 'utf8').split('\n## The drill\n')[1]!
-  const [east, west] = await freePorts(2)
+  const [east, west] = await freePorts(2, '127.0.0.1', new Set())
   const blocks = drill.split('```\n').filter((_, index) => index % 2 === 1)
   // The script waits where the guide tells its reader to.
   const code = blocks
