@@ -902,6 +902,93 @@ components:
       required:
         - name
       additionalProperties: false
+    RebuiltFiles:
+      type: object
+      properties:
+        missingCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The files that were missing before this request.
+          format: int64
+        lostCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How many of their offsets the disks lacked too.
+          format: int64
+        rewrittenCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The files that this request has written.
+          format: int64
+        isDone:
+          type: boolean
+          description: If not, repeat the request.
+      required:
+        - missingCount
+        - lostCount
+        - rewrittenCount
+        - isDone
+    FileRebuild:
+      type: object
+      properties:
+        mode:
+          type: string
+          enum:
+            - check
+            - rewrite
+            - give-up
+          description: "`check` changes nothing. `rewrite` replaces the missing files whose records are all on the disks. `give-up` also removes the lost records permanently."
+      required:
+        - mode
+      additionalProperties: false
+    Archive:
+      type: object
+      properties:
+        inUse:
+          type: boolean
+          description: Whether any topic, even a deleted one, may have files.
+        deletionsPaused:
+          type: boolean
+          description: Whether brokers delete no files.
+        conflict:
+          type: boolean
+          description: Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions.
+        deletedTopicCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The deleted topics that may still have files.
+          format: int64
+        brokers:
+          type: array
+          items:
+            $ref: "#/components/schemas/BrokerArchive"
+      required:
+        - inUse
+        - deletionsPaused
+        - deletedTopicCount
+        - brokers
+    BrokerArchive:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        target:
+          type: string
+          description: Omitted if the broker has none, or does not respond.
+        problem:
+          type: string
+          description: Why it cannot use the archive, or that it does not respond.
+        keepsVersions:
+          type: boolean
+          description: Whether the bucket keeps earlier versions, and so erased records. Omitted if unknown.
+      required:
+        - id
     CopyBounds:
       type: object
       properties:
@@ -2486,7 +2573,7 @@ paths:
       tags:
         - tools
       summary: Give up a damaged or unknown file of the archive
-      description: Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. Needs `manage:{topic}`.
+      description: Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. An unknown one waits up to a minute, in which a copy of the cluster can object. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -2522,6 +2609,76 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/RepairedFile"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/partitions/{partition}/rebuild:
+    post:
+      operationId: rebuildFiles
+      tags:
+        - tools
+      summary: Write the missing files of a partition again, or give them up
+      description: Lost records at the start of the partition are trimmed. Later ones become gaps. Needs `admin`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - archive-unavailable
+        - archive-damaged
+        - not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              mode: check
+            schema:
+              $ref: "#/components/schemas/FileRebuild"
+      responses:
+        "200":
+          description: What was found and done.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RebuiltFiles"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/archive/mark:
+    post:
+      operationId: markArchive
+      tags:
+        - tools
+      summary: Use the target again after its files were lost
+      description: All brokers must respond, and share the target. It pauses deletions, and gives up no records. Needs `admin`.
+      x-problems:
+        - not-found
+        - archive-not-ready
+        - archive-unavailable
+        - replica-behind
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      responses:
+        "200":
+          description: Marked.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Archive"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/copy/bounds:

@@ -245,7 +245,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     allowedOrigins: [],
     anyOriginTopics: [],
     trustedProxies: [],
-    archive: { graceMs: 1_000 },
+    archive: { graceMs: 1_000, requestsPerSecond: 1_000 },
     webhooks: { allow: [] },
     produceTimeoutMs: 10_000,
     heartbeatMs: 100,

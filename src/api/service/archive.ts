@@ -1,7 +1,14 @@
 // The archive's files and its state, as callers may see and change them.
 import { SynodError } from '../../base/errors.ts'
 import type { Topic } from '../../base/topic.ts'
-import { noArchiveTarget, type ArchiveFile, type RepairedFile } from '../../services/log/port/archive.ts'
+import {
+  DOWNLOAD_BYTES_MIN,
+  noArchiveTarget,
+  type ArchiveFile,
+  type RebuildMode,
+  type RebuiltFiles,
+  type RepairedFile,
+} from '../../services/log/port/archive.ts'
 import type { ClusterArchive } from '../../services/metadata/port/archive.ts'
 import type { Caller } from './caller.ts'
 import { findPartition } from './topics.ts'
@@ -67,7 +74,7 @@ export async function listFiles(caller: Caller, topic: Topic, query: TopicFileQu
         })
       for (const file of page.files) {
         found.files.push({ ...file, ...locate(location, partition, file.name), logStart: page.logStart })
-        if (verifies) meter.pay('readBytesPerSecond', file.bytes)
+        if (verifies) meter.pay('readBytesPerSecond', Math.max(DOWNLOAD_BYTES_MIN, file.bytes))
       }
       for (const name of page.unknown ?? []) found.unknown.push(locate(location, partition, name))
       if (page.next !== undefined) return { ...found, next: { partition, from: page.next } }
@@ -100,6 +107,21 @@ export function repairFile(
 ): Promise<RepairedFile> {
   payAdvance(caller)
   return caller.ports.archive.repair({ topic, partition, holder: caller.meter.holder }, name)
+}
+
+/** See `ArchiveFiles.rebuild`. */
+export function rebuildFiles(
+  { ports, meter }: Caller,
+  topic: Topic,
+  partition: number,
+  mode: RebuildMode,
+): Promise<RebuiltFiles> {
+  return ports.archive.rebuild({ topic, partition, holder: meter.holder }, mode)
+}
+
+/** See `ArchiveAdmin.markAgain`. */
+export function markArchive({ ports, author }: Caller): Promise<void> {
+  return ports.archive.markAgain(author)
 }
 
 /** It asks every broker, and so waits in the queue for statistics. */

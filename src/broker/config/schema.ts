@@ -257,6 +257,14 @@ export const SCHEMA = z.strictObject({
         .describe(
           'How long a replaced or expired file stays, so that running queries can finish. Erasures wait at most a minute.',
         ),
+      requestsPerSecond: z
+        .int()
+        .min(1)
+        .max(100_000)
+        .default(10)
+        .describe(
+          'The requests to the store that one API key or issuer may cause at this broker, for each kind of work. Downloads get 20 times as many.',
+        ),
     })
     .prefault({}),
   webhooks: z

@@ -14,6 +14,7 @@ import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { printable, table } from '../process/text.ts'
+import { rebuildArchive, TRANSFER_TIMEOUT_MS, type RebuildOptions } from './archive-rebuild.ts'
 import { withAdminOptions, withClientOptions, type ClientOptions } from './options.ts'
 
 interface FilesOptions extends ClientOptions {
@@ -28,8 +29,6 @@ interface FilesOptions extends ClientOptions {
 type ArchiveFile = Schemas['ArchiveFile']
 type FileList = Awaited<ReturnType<typeof listFiles>>
 
-/** A broker takes up to two minutes to download or rewrite a file. */
-const TRANSFER_TIMEOUT_MS = 130_000
 /** The end of a file's address. */
 const FILE_PATH = /(?:^|\/)partition=(\d{1,5})\/(.+)$/s
 
@@ -42,7 +41,7 @@ A broker explains the columns at /docs/archive.`
 export function addArchive(program: Command, output: Output): void {
   const archive = program
     .command('archive')
-    .description('show the archive, and pause or resume its deletions')
+    .description('show or rebuild the archive, or pause its deletions')
   withAdminOptions(archive.command('show').description('show how each broker sees the archive')).action(
     async ({ cluster, json }: ClientOptions) => {
       const found = await dataOf(cluster.api.GET('/v1/archive'))
@@ -61,6 +60,12 @@ export function addArchive(program: Command, output: Output): void {
   withAdminOptions(
     archive.command('resume').description('delete files again; no other cluster may still use them'),
   ).action(setPaused(false))
+  withAdminOptions(
+    archive.command('rebuild').description('get the archive going again after its files were lost'),
+  )
+    .option('--give-up', 'also give up the records that were only in those files')
+    .option('--yes', 'confirm the change')
+    .action((options: RebuildOptions) => rebuildArchive(options, output))
 }
 
 function deletionsText({ deletionsPaused, conflict }: Schemas['Archive']): string {
@@ -218,6 +223,8 @@ function reportFaults(name: string, list: FileList, { json }: FilesOptions, outp
     damaged.length > 0 && `If you have a copy of a damaged file, put it back into ${location}`,
     unknownFiles.length > 0 &&
       'An unknown file may hold records that a recovery has lost, or belong to a copy of this cluster.',
+    damaged.filter(({ fault }) => fault === 'is missing').length > 1 &&
+      'To deal with all missing files: synod archive rebuild',
     sh`To give a file up: synod topic files ${name} --repair ${pathOf(first)}`,
   ]
   throw new CommandError(
@@ -242,7 +249,7 @@ async function repair(topic: string, file: string, options: FilesOptions, output
     const listed = (await listFiles(cluster, topic, { partition })).files.find((each) => each.name === name)
     throw await confirmationNeeded(cluster, `give up ${path} of ${topic}`, [
       listed === undefined
-        ? 'The log does not list this file, so it is deleted. It may be the only copy of records that a recovery has lost.'
+        ? 'The log does not list this file, so it is deleted, which takes up to a minute. It may be the only copy of records that a recovery has lost.'
         : `This deletes up to ${plural(listed.recordCount, 'record')}, at the offsets ${offsetsText(listed)}. Those that the file or the disks still have are kept.`,
     ])
   }

@@ -17,6 +17,8 @@ const GUIDE = 'docs/guides/archive-operations.md'
 const PARTITION_WORK = /^The (?:archiving|deletion of archived files|check of the archived files) of /
 const DELETED_TOPICS_WORK = /^The deletion of the archives of deleted topics is waiting\. /
 const CLAIM_WORK = /^The claim on the archive is waiting\. /
+const TARGET_WORK = /^The check of the archive target of broker \d+ is waiting\. /
+const RELAYED = `Meanwhile its reads and uploads go through another broker (${GUIDE}#one-broker-loses-the-target).`
 const PAUSED = 'Deletions are paused'
 
 type Archive = Schemas['Archive']
@@ -26,7 +28,7 @@ type Condition = { readonly name: string; readonly message: string }
 export function isArchiveWork({ name, message }: Condition): boolean {
   return (
     name === 'background-work-waiting' &&
-    [PARTITION_WORK, DELETED_TOPICS_WORK, CLAIM_WORK].some((work) => work.test(message))
+    [PARTITION_WORK, DELETED_TOPICS_WORK, CLAIM_WORK, TARGET_WORK].some((work) => work.test(message))
   )
 }
 
@@ -50,11 +52,13 @@ export function checkArchive(
     ...checkDeletions(archive, brokers, isExplained),
   ]
   // Doctor reports a failed claim only if it has found nothing else, because a failed upload usually names the same cause.
-  const claim = brokers
-    .flatMap(({ report }) => report?.conditions ?? [])
-    .find(({ message }) => CLAIM_WORK.test(message))
+  const conditions = brokers.flatMap(({ report }) => report?.conditions ?? [])
+  const [claim, target] = [CLAIM_WORK, TARGET_WORK].map((work) =>
+    conditions.find(({ message }) => work.test(message)),
+  )
   if (claim !== undefined && findings.length === 0)
     return [warning('archive', claim.message, 'Until the controller can write there, no file is deleted.')]
+  if (target !== undefined && findings.length === 0) return [warning('archive', target.message, RELAYED)]
   const { archivedBytes, fileCount } = archiveTotals(archived)
   if (findings.length > 0) return findings
   // Other checks report a partition whose leader does not respond.
@@ -74,7 +78,9 @@ function* checkTargets(brokers: Archive['brokers']): Generator<Finding> {
     yield problem(
       'archive',
       `The archive is unusable at ${named}. ${reason}`,
-      `Meanwhile new records stay on the disks, and reads of archived ones fail there (${GUIDE}#an-outage).`,
+      brokers.some((each) => each.problem === undefined)
+        ? RELAYED
+        : `Meanwhile new records stay on the disks, and reads of archived ones fail there (${GUIDE}#an-outage).`,
     )
   const targets = brokersBy(
     brokers.filter((each) => each.problem === undefined),
@@ -142,7 +148,7 @@ function* checkBacklog(partitions: readonly PartitionView[]): Generator<Finding>
   yield warning(
     'archive',
     `The archive is behind for ${counted(behind)}. The backlog is ${bytesText(backlogBytes!)}${backlogMs ? `, and up to ${durationText(backlogMs)} old` : ''}.`,
-    'These records cannot leave the disks. That is normal just after the archive is turned on, or a restore. Otherwise check the store and the link to it.',
+    'These records cannot leave the disks. That is normal just after the archive is turned on, or a restore. Otherwise check the store, the link to it, and archive.requestsPerSecond.',
   )
 }
 

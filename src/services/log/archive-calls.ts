@@ -2,6 +2,7 @@ import { SynodError } from '../../base/errors.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Archiver } from './archive/archiver.ts'
+import { UNKNOWN_FILES_MAX } from './archive/file-upkeep.ts'
 import { fileNameOf, type ArchiveTarget } from './archive/target.ts'
 import { READ_TIMEOUT_MS, type PartitionLog } from './partition-log.ts'
 import {
@@ -10,6 +11,8 @@ import {
   type ArchiveFiles,
   type FilePage,
   type FileQuery,
+  type RebuildMode,
+  type RebuiltFiles,
   type RepairedFile,
 } from './port/archive.ts'
 import { Partition } from './replica/partition.ts'
@@ -17,7 +20,6 @@ import { Partition } from './replica/partition.ts'
 /** A page of verified files ends after this time. The time limit of its call allows for one more file. */
 const VERIFY_MS = 5_000
 const TRANSFER_TIMEOUT_MS = 120_000
-const UNKNOWN_FILES_MAX = 1_000
 
 type CallNode = Pick<Node, 'registry' | 'router' | 'clock'>
 interface Asked {
@@ -36,7 +38,13 @@ export function archiveFiles(node: CallNode, log: PartitionLog, target: ArchiveT
     name: 'archive-repair',
     effect: 'not-idempotent',
     run: async ({ name, holder }, { group }) =>
-      archiverOf(registry.leading(group, Partition)).upkeep.repair(name, holder),
+      archiverOf(registry.leading(group, Partition)).repairs.repair(name, holder),
+  })
+  const rebuild = router.calls.define<{ readonly mode: RebuildMode } & Asked, RebuiltFiles>({
+    name: 'archive-rebuild',
+    effect: ({ mode }) => (mode === 'check' ? 'read-only' : 'not-idempotent'),
+    run: async ({ mode, holder }, { group }) =>
+      archiverOf(registry.leading(group, Partition)).repairs.rebuild(mode, holder),
   })
   return {
     locationOf: (topic) =>
@@ -45,6 +53,8 @@ export function archiveFiles(node: CallNode, log: PartitionLog, target: ArchiveT
       const timeoutMs = query.verifies === true ? TRANSFER_TIMEOUT_MS : READ_TIMEOUT_MS
       return log.atLeader(topic, partition, files, { ...query, holder }, timeoutMs, { holder })
     },
+    rebuild: ({ topic, partition, holder }, mode) =>
+      log.atLeader(topic, partition, rebuild, { mode, holder }, TRANSFER_TIMEOUT_MS, { holder }),
     repair: ({ topic, partition, holder }, name) =>
       log.atLeader(topic, partition, repair, { name, holder }, TRANSFER_TIMEOUT_MS, { holder }),
   }
@@ -56,9 +66,10 @@ async function pageOf(
   query: FileQuery & Asked,
 ): Promise<FilePage> {
   await partition.replica.readBarrier()
-  const { archivedBlocks, archiver, logStart } = partition
+  const { archivedBlocks, archiver, logStart, replica } = partition
   const localFrom = archiver?.status.localFrom ?? logStart
-  const bounds = { logStart, localFrom, archivedBelow: archivedBlocks.archivedBelow(logStart) }
+  const localBytes = replica.logBytes - replica.paxos.logStart.logBytes
+  const bounds = { logStart, localFrom, localBytes, archivedBelow: archivedBlocks.archivedBelow(logStart) }
   const upkeep = query.verifies === true ? archiver?.upkeep : undefined
   const first = archivedBlocks.indexAt(query.from)
   const blocks = archivedBlocks.list.slice(first, first + query.limit + 1)

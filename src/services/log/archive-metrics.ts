@@ -55,6 +55,6 @@ export function describeArchiveMetrics(
     'archive_requests_total',
     'Reads, uploads, listings and deletions at the store.',
     ['outcome'],
-    async () => Object.entries(target.useCounts).map(([outcome, count]) => [[outcome], count]),
+    async () => Object.entries(target.access.useCounts).map(([outcome, count]) => [[outcome], count]),
   )
 }

@@ -28,6 +28,7 @@ import { withStartDeadline, type Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
 import type { AppendCompressor } from './append-compressor.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
+import { payForFailedRead } from './port/archive.ts'
 import type { CommittedBatch } from './port/record.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
 import type { DroppedRange } from './records/compaction-steps.ts'
@@ -157,6 +158,7 @@ export class PartitionLog implements Log {
         atLeader: () => this.#remoteReads.read(placement.group, request),
       })
     } catch (error) {
+      payForFailedRead(request.holder, error)
       if (this.#needsLeader(error, placement, freshness)) return this.#readAtLeader({ ...request, waitMs: 0 })
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
       const anywhere = {
@@ -250,6 +252,7 @@ export class PartitionLog implements Log {
       holder?.payForDownload?.(downloadedBytes)
       return offset
     } catch (error) {
+      payForFailedRead(holder, error)
       if (this.#needsLeader(error, placement, freshness))
         return this.resolve(topic, partition, position, { ...freshness, consistency: 'leader' }, holder)
       if (!isUnreadable(error) || !isLocal(freshness)) throw error

@@ -29,7 +29,7 @@ interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
     readonly memory: Readonly<Record<'batchCacheBytes' | 'archiveBytesMax' | 'archiveCacheBytes', number>>
-    readonly archive: { readonly graceMs: number }
+    readonly archive: { readonly graceMs: number; readonly requestsPerSecond: number }
     readonly overrides?: { readonly archiveUploadMs?: number }
   }
   readonly archive: Pick<ArchiveOptions, 'store' | 'codec'>
@@ -99,8 +99,7 @@ export function logService(node: Node<ArchiveMetadata>, given: Given) {
         forgetOffsets: forgetting(ownWrites, selected, batches),
       },
       stop() {
-        selected.stop()
-        indexer.stop()
+        for (const each of [selected, indexer, target.access]) each.stop()
       },
       pools: () => [batches.loads, batches.openings, scanner.queue, ...archiveQueues].map(({ pool }) => pool),
       describeMetrics: (metrics) => describeArchiveMetrics(metrics, node, target),
@@ -140,18 +139,16 @@ function logPort(
   }
 }
 
-function archiveTargetOf(
-  { metadata, clock }: Node<ArchiveMetadata>,
-  { config, archive, mayBeCopy }: Given,
-): ArchiveTarget {
+function archiveTargetOf(node: Node<ArchiveMetadata>, { config, archive, mayBeCopy }: Given): ArchiveTarget {
   const { archiveBytesMax, archiveCacheBytes } = config.memory
-  return new ArchiveTarget(metadata, {
+  return new ArchiveTarget(node, {
     ...archive,
     mayBeCopy,
     archiveBytesMax,
     archiveCacheBytes,
-    nowMs: () => clock.nowMs(),
+    nowMs: () => node.clock.nowMs(),
     graceMs: config.archive.graceMs,
+    requestsPerSecond: config.archive.requestsPerSecond,
     uploadMs: config.overrides?.archiveUploadMs,
   })
 }

@@ -93,6 +93,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
         namedLeaders: namedLeaders(node, controller),
         archive: {
           describe: () => checks.describe(),
+          markAgain: (by) => checks.markAgain(by),
           setDeletionsPaused: checks.setDeletionsPaused.bind(checks),
         } satisfies ArchiveAdmin,
         inventories: inventoriesOf(node.metadata, controller),

@@ -19,7 +19,7 @@ import type { MetadataGroup } from './machine/metadata-group.ts'
 import { historyId } from './machine/commands/term-commands.ts'
 
 /** The checks of a change that need I/O, and so cannot run when its command is applied. */
-type ChangeCheck = (before: Topic | undefined, change: Partial<TopicConfig>) => Promise<void>
+type ChangeCheck = (before: Topic | undefined, change: Partial<TopicConfig>, by?: Author) => Promise<void>
 
 /**
  * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
@@ -108,7 +108,7 @@ export class TopicDirectory {
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     this.#requireWritable()
     rejectInternalTopic(name)
-    if (this.known(name) === undefined) await this.#checkChange(undefined, spec.config)
+    if (this.known(name) === undefined) await this.#checkChange(undefined, spec.config, by)
     return this.#create(name, spec, by)
   }
 
@@ -179,7 +179,7 @@ export class TopicDirectory {
   async checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void> {
     rejectInternalTopic(name)
     await this.#calls.commit({ kind: 'dryRun', request: this.#creation(name, spec, by) })
-    await this.#checkChange(undefined, spec.config)
+    await this.#checkChange(undefined, spec.config, by)
   }
 
   async checkAlter(name: string, change: TopicChange, by: Author): Promise<void> {

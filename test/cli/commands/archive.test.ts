@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { test } from 'node:test'
 import { duckdbQuery, sparkQuery } from '../../../src/base/display/archive-query.ts'
 import { within } from '../../support/eventually.ts'
 import { released } from '../../support/released.ts'
+import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startSite } from '../backup/backup-scene.ts'
 import { runHere } from '../run-command.ts'
@@ -69,6 +69,30 @@ test('synod topic files lists, queries, verifies and repairs an archive', async 
   assert.match(await synod(`${repair} --yes`), /^Replaced .* skip 3 offsets/)
   assert.equal((await run('topic files orders --verify')).code, 0)
   await within(30_000, () => assert.deepEqual([existsSync(stray), existsSync(address)], [false, false]))
+})
+
+test('synod archive rebuild loses nothing of a folder that comes back, and gives records up only in a second run @long', async (t) => {
+  const target = join(tempDir(t), 'archive')
+  const { direct: synod, topic, put, broker } = await startSite(t, 1, { 'archive.target': target })
+  await assert.rejects(synod('archive rebuild'), /No topic has an archive/)
+  await topic('orders', 5, '--set archive=true --set localRetentionMs=1s')
+  await released(broker.ports, 'orders', 5)
+
+  renameSync(target, `${target}-unmounted`)
+  for (const words of ['archive rebuild', 'archive rebuild --give-up --yes'])
+    await assert.rejects(synod(words), /orders has 5 offsets only in the old files/)
+  await assert.rejects(synod('archive rebuild --yes'), /5 offsets were only in the missing files/)
+  cpSync(`${target}-unmounted`, target, { recursive: true })
+  assert.match(await synod('archive rebuild'), /has all files/)
+  assert.match(await synod('topic files orders --verify'), /^Checked 1 file\. None/)
+
+  renameSync(target, `${target}-lost`)
+  await assert.rejects(synod('archive rebuild --yes'), /only in the missing files/)
+  await assert.rejects(synod('archive rebuild --give-up'), /permanently give up the records at 5 offsets/)
+  assert.match(await synod('archive rebuild --give-up --yes'), /^orders\/0 +1 +0 +5$/m)
+  await put('orders', { text: 'new' })
+  assert.equal((await released(broker.ports, 'orders', 6)).logStart, 5)
+  assert.match(await synod('archive show'), /Deletions are paused/)
 })
 
 test('synod apply gives an existing topic an archive, and lowers its local limits without asking', async (t) => {

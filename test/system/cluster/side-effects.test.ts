@@ -104,6 +104,8 @@ const LEFT_OUT = [
   ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction', 'resetPartition'],
   // It needs a damaged file in an archive, and only its last step changes what readers see.
   'repairFile',
+  // These need a lost archive, and are repeated until they are done.
+  ...['markArchive', 'rebuildFiles'],
   // Its own tests interrupt it at each step.
   'recoverCluster',
 ]

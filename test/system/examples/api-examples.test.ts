@@ -34,6 +34,8 @@ const REFUSED: Readonly<Record<string, number>> = {
   resetPartition: 400,
   // The topic of the examples has no archive.
   repairFile: 404,
+  rebuildFiles: 404,
+  markArchive: 404,
   // No transaction is open.
   abortTransaction: 404,
 }

@@ -75,9 +75,49 @@ export interface paths {
         put?: never;
         /**
          * Give up a damaged or unknown file of the archive
-         * @description Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. Needs `manage:{topic}`.
+         * @description Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose records permanently. An intact file is refused. An unknown one waits up to a minute, in which a copy of the cluster can object. Needs `manage:{topic}`.
          */
         post: operations["repairFile"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/partitions/{partition}/rebuild": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Write the missing files of a partition again, or give them up
+         * @description Lost records at the start of the partition are trimmed. Later ones become gaps. Needs `admin`.
+         */
+        post: operations["rebuildFiles"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/archive/mark": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Use the target again after its files were lost
+         * @description All brokers must respond, and share the target. It pauses deletions, and gives up no records. Needs `admin`.
+         */
+        post: operations["markArchive"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1072,6 +1112,59 @@ export interface components {
             /** @description The `name` of a damaged or unknown file. */
             name: string;
         };
+        RebuiltFiles: {
+            /**
+             * Format: int64
+             * @description The files that were missing before this request.
+             */
+            missingCount: number;
+            /**
+             * Format: int64
+             * @description How many of their offsets the disks lacked too.
+             */
+            lostCount: number;
+            /**
+             * Format: int64
+             * @description The files that this request has written.
+             */
+            rewrittenCount: number;
+            /** @description If not, repeat the request. */
+            isDone: boolean;
+        };
+        FileRebuild: {
+            /**
+             * @description `check` changes nothing. `rewrite` replaces the missing files whose records are all on the disks. `give-up` also removes the lost records permanently.
+             * @enum {string}
+             */
+            mode: "check" | "rewrite" | "give-up";
+        };
+        Archive: {
+            /** @description Whether any topic, even a deleted one, may have files. */
+            inUse: boolean;
+            /** @description Whether brokers delete no files. */
+            deletionsPaused: boolean;
+            /** @description Set if another cluster with the same id, such as a clone, has used the archive. That pauses deletions. */
+            conflict?: boolean;
+            /**
+             * Format: int64
+             * @description The deleted topics that may still have files.
+             */
+            deletedTopicCount: number;
+            brokers: components["schemas"]["BrokerArchive"][];
+        };
+        BrokerArchive: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            /** @description Omitted if the broker has none, or does not respond. */
+            target?: string;
+            /** @description Why it cannot use the archive, or that it does not respond. */
+            problem?: string;
+            /** @description Whether the bucket keeps earlier versions, and so erased records. Omitted if unknown. */
+            keepsVersions?: boolean;
+        };
         CopyBounds: {
             /**
              * Format: int64
@@ -2062,6 +2155,62 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RepairedFile"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    rebuildFiles: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "mode": "check"
+                 *     }
+                 */
+                "application/json": components["schemas"]["FileRebuild"];
+            };
+        };
+        responses: {
+            /** @description What was found and done. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RebuiltFiles"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    markArchive: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Marked. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Archive"];
                 };
             };
             default: components["responses"]["Problem"];

@@ -1,7 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
 import { timeText } from '../../../base/time/timestamp.ts'
-import { describeArchive, listFiles, changeDeletionPause, repairFile } from '../../service/archive.ts'
+import {
+  describeArchive,
+  listFiles,
+  changeDeletionPause,
+  markArchive,
+  rebuildFiles,
+  repairFile,
+} from '../../service/archive.ts'
 import type { Caller } from '../../service/caller.ts'
 import { findTopic } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
@@ -70,6 +77,25 @@ const repairedSchema = z
     lostCount: count('The offsets that could not be read anywhere, and are now gaps.'),
   })
   .openapi('RepairedFile')
+
+const rebuildSchema = z
+  .strictObject({
+    mode: z
+      .enum(['check', 'rewrite', 'give-up'])
+      .describe(
+        '`check` changes nothing. `rewrite` replaces the missing files whose records are all on the disks. `give-up` also removes the lost records permanently.',
+      ),
+  })
+  .openapi('FileRebuild')
+
+const rebuiltSchema = z
+  .object({
+    missingCount: count('The files that were missing before this request.'),
+    lostCount: count('How many of their offsets the disks lacked too.'),
+    rewrittenCount: count('The files that this request has written.'),
+    isDone: z.boolean().describe('If not, repeat the request.'),
+  })
+  .openapi('RebuiltFiles')
 
 const brokerArchiveSchema = z
   .object({
@@ -168,7 +194,7 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Give up a damaged or unknown file of the archive',
       description:
         'Replaces a damaged file by one with the records that can still be read, or deletes an unknown one. Either can lose ' +
-        'records permanently. An intact file is refused.',
+        'records permanently. An intact file is refused. An unknown one waits up to a minute, in which a copy of the cluster can object.',
       request: {
         params: partitionParams,
         body: {
@@ -189,6 +215,59 @@ export const ARCHIVE_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       return c.json(await repairFile(c.env, topic, partition, c.req.valid('json').name), 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/topics/{topic}/partitions/{partition}/rebuild',
+      operationId: 'rebuildFiles',
+      tags: ['tools'],
+      access: 'admin',
+      summary: 'Write the missing files of a partition again, or give them up',
+      description: 'Lost records at the start of the partition are trimmed. Later ones become gaps.',
+      request: {
+        params: partitionParams,
+        body: { content: json(rebuildSchema, { mode: 'check' }), required: true },
+      },
+      responses: { 200: jsonResponse('What was found and done.', rebuiltSchema) },
+      problems: [
+        ...PARTITION_MISSING,
+        ...INVALID_BODY,
+        ...ARCHIVE_CODES,
+        'not-found',
+        'not-enough-in-sync',
+        ...UNREACHABLE,
+      ],
+    },
+    handle: async (c) => {
+      const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
+      return c.json(await rebuildFiles(c.env, topic, partition, c.req.valid('json').mode), 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/archive/mark',
+      operationId: 'markArchive',
+      tags: ['tools'],
+      access: 'admin',
+      summary: 'Use the target again after its files were lost',
+      description:
+        'All brokers must respond, and share the target. It pauses deletions, and gives up no records.',
+      responses: { 200: jsonResponse('Marked.', archiveSchema) },
+      problems: [
+        'not-found',
+        'archive-not-ready',
+        'archive-unavailable',
+        'replica-behind',
+        'upgrade-unfinished',
+        ...UNREACHABLE,
+      ],
+    },
+    handle: async (c) => {
+      await markArchive(c.env)
+      return c.json(await archiveJson(c.env), 200)
     },
   }),
   endpoint({

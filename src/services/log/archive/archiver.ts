@@ -5,9 +5,11 @@ import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import type { ArchiveStatus } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { ageLimit } from '../retention/retention.ts'
+import { FILE_REQUESTS } from './budget.ts'
 import { BlockErasures } from './erasures.ts'
 import { FileUpkeep } from './file-upkeep.ts'
 import { HistoryRetention, type HistoryTrimmer } from './history-retention.ts'
+import { FileRepairs } from './repairs.ts'
 import { Uploads, type ArchiveParts } from './uploads.ts'
 
 const MIB = 1024 * 1024
@@ -28,6 +30,8 @@ type LogPoint = Pick<Checkpoint, 'offset' | 'logBytes'>
 export class Archiver {
   readonly erasures: BlockErasures
   readonly upkeep: FileUpkeep
+  readonly repairs: FileRepairs
+  readonly #turnInMs: (requestCount: number) => number
   readonly #parts: ArchiveParts
   readonly #uploads: Uploads
   readonly #retention: HistoryRetention
@@ -47,6 +51,8 @@ export class Archiver {
     this.#task = parts.addTask('archiving', () => this.#nextStep(), PAUSE_MS)
     this.upkeep = new FileUpkeep(parts, this.#uploads)
     this.erasures = new BlockErasures(parts, this.#uploads, this.upkeep)
+    this.repairs = new FileRepairs(parts, this.#uploads, this.upkeep, trimmer)
+    this.#turnInMs = parts.target.budget.turns('uploads', () => parts.target.payerOf(parts.replica.group))
     this.#retention = new HistoryRetention(parts, trimmer)
   }
 
@@ -107,7 +113,11 @@ export class Archiver {
       : isLarge
         ? 0
         : this.#oldest!.appendedAtMs + this.#withinMs - time.nowMs()
-    const inMs = Math.max(waitMs, this.#restsUntilMs - nowMs)
+    let inMs = Math.max(waitMs, this.#restsUntilMs - nowMs)
+    // The producers of a large backlog have paid for its bytes, and holding it back would fill the disks.
+    if (inMs <= 0 && !isLarge) inMs = this.#turnInMs(FILE_REQUESTS)
+    // The retry of a failed upload is still a failure while it waits, which the status must go on saying.
+    if (inMs > 0 && waitMs <= 0 && this.#task.error !== undefined) throw this.#task.error as Error
     if (inMs <= 0) return this.#uploads.inTurn(() => this.#archiveNext())
     // Taking a turn abandons the plan that an earlier attempt or leader has left.
     if (machine.archive.planned !== undefined) return this.#uploads.inTurn(async () => {})

@@ -7,6 +7,7 @@ import { keyHash, type KeyHash } from '../port/key-hash.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
 import { keyOfRecord } from '../records/record-codec.ts'
+import { FILE_REQUESTS, LISTING_REQUESTS } from './budget.ts'
 import type { FileUpkeep } from './file-upkeep.ts'
 import { ARCHIVE_PAGE, type ArchiveParts, type Uploads } from './uploads.ts'
 
@@ -39,12 +40,14 @@ export class BlockErasures {
   readonly #uploads: Uploads
   readonly #upkeep: FileUpkeep
   readonly #task: BackgroundTask
+  readonly #turnInMs: (requestCount: number) => number
   readonly #searches = new Map<string, Search>()
 
   constructor(parts: ArchiveParts, uploads: Uploads, upkeep: FileUpkeep) {
     this.#parts = parts
     this.#uploads = uploads
     this.#upkeep = upkeep
+    this.#turnInMs = parts.target.budget.turns('erasures', () => parts.target.payerOf(parts.replica.group))
     this.#task = parts.addTask('erasure from the archive', () => this.#nextStep(), PAUSE_MS)
   }
 
@@ -91,11 +94,16 @@ export class BlockErasures {
     const running = [...this.#searches.values()].filter(({ isDone }) => isDone !== true)
     const searched = running.filter(({ searchedAt }) => searchedAt !== undefined)
     const deleted = searched.filter((search) => this.#undeleted(search).length === 0)
-    if (deleted.length > 0) return this.#finish(deleted)
     const searching = running.filter((search) => !searched.includes(search))
-    if (searching.length > 0) return this.#uploads.inTurn(() => this.#searchNext(searching))
-    if (running.length > 0) this.dueMs = nowMs + POLL_MS
-    return undefined
+    if (running.length === 0) return undefined
+    if (deleted.length + searching.length === 0) return void (this.dueMs = nowMs + POLL_MS)
+    // A search pays afterwards, if it has replaced its block.
+    const inMs = this.#turnInMs(deleted.length > 0 ? LISTING_REQUESTS : 0)
+    if (inMs > 0 && this.#task.error !== undefined) throw this.#task.error as Error
+    if (inMs > 0) return void (this.dueMs = nowMs + inMs)
+    return deleted.length > 0
+      ? this.#finish(deleted)
+      : this.#uploads.inTurn(() => this.#searchNext(searching))
   }
 
   /** Searches the next block of the oldest erasure, for all erasures that have reached it. So many erasures share one pass. */
@@ -120,7 +128,7 @@ export class BlockErasures {
 
   /** Replaces the block if it has erased or trimmed records. Returns the count of each erasure, or undefined if it must be tried again. */
   async #clean(block: ArchivedBlock, searches: readonly Search[]): Promise<number[] | undefined> {
-    const { reader, bounds, host } = this.#parts
+    const { reader, bounds, host, target, replica } = this.#parts
     const counts = searches.map(() => 0)
     const from = Math.max(block.from, bounds.logStart)
     let mustReplace = from > block.from
@@ -137,6 +145,7 @@ export class BlockErasures {
       next = found.nextOffset
     }
     if (!mustReplace) return counts
+    target.budget.pay('erasures', target.payerOf(replica.group), FILE_REQUESTS)
     const keeps = (record: EncodedRecord) => this.#erasing(record, searches).length === 0
     return (await this.#uploads.upload({ from, until: block.next, keeps })) && counts
   }

@@ -1,20 +1,22 @@
-import { hasCode, invalidField, SynodError } from '../../../base/errors.ts'
-import type { Holder } from '../../../base/pools/holder.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
+import { turnOf, type Holder } from '../../../base/pools/holder.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { DamagedBlockError, readFooter, verifyRowGroup } from '../blocks/block.ts'
-import type { RepairedFile } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
+import { LISTING_REQUESTS } from './budget.ts'
 import { type GracePeriod, fileNameOf } from './target.ts'
 import type { ArchiveParts, Uploads } from './uploads.ts'
 
 /** A leader compares the folder with the log this long after its election, and then daily. */
 const COMPARE_MS = { first: 60_000, next: 86_400_000 }
+/** How many unknown files of a partition are reported and remembered. */
+export const UNKNOWN_FILES_MAX = 1_000
 const DELETIONS_PER_STEP = 200
 const PAUSE_MS = { deletions: { min: 500, max: 8_000 }, comparisons: { min: 5_000, max: 60_000 } }
 
 /** How the partition's folder differs from its log. */
 interface Differences {
-  /** The stored blocks whose files are missing, or have another size. */
+  /** The stored blocks whose files are missing, or have another size, in the order of the log. */
   readonly missing: readonly ArchivedBlock[]
   /** The names of the files that the log does not list. */
   readonly unknown: readonly string[]
@@ -36,11 +38,17 @@ export class FileUpkeep {
   /** By slot, for each file that the log has given up, oldest first. A new leader starts these periods again. */
   readonly #graces = new Map<number, GracePeriod>()
   #compareAtMs: number | undefined
-  #isRepairing = false
+  /** What the last comparison has found: when each unknown file was first seen, and the missing files with records on the disks. */
+  #unknown = new Map<string, GracePeriod>()
+  #missing: readonly ArchivedBlock[] = []
+  /** The target's `lossCount` before that comparison. */
+  #lossCount = 0
+  readonly #turnInMs: (requestCount: number) => number
 
   constructor(parts: ArchiveParts, uploads: Uploads) {
     this.#parts = parts
     this.#uploads = uploads
+    this.#turnInMs = parts.target.budget.turns('checks', () => uploads.holder.group)
     this.#deletions = parts.addTask(
       'deletion of archived files',
       () => this.#nextDeletions(),
@@ -68,6 +76,25 @@ export class FileUpkeep {
     return this.#deletions.error
   }
 
+  /** The disks must keep the records from this offset on, because the archive lacks them, or may have lost them. */
+  get releasableBelow(): number {
+    const { machine, bounds, target } = this.#parts
+    if (target.access.lossCount !== this.#lossCount) return bounds.localStart
+    const first = this.#missing.find((block) => machine.archive.plannedAt(block.slot) === block)
+    return first === undefined ? bounds.archivedBelow : Math.max(first.from, bounds.localStart)
+  }
+
+  graceOfUnknown(name: string): GracePeriod {
+    return this.#unknown.get(name) ?? this.#parts.target.beginGrace()
+  }
+
+  /** Call it after a repair, because the last comparison may have reported its file. */
+  compareAgain(): void {
+    this.#comparisons.recovered()
+    this.#compareAtMs = 0
+    this.#parts.replica.wake()
+  }
+
   turnEnded(isLeader: boolean): void {
     this.dueMs = Infinity
     for (const task of [this.#deletions, this.#comparisons]) {
@@ -79,14 +106,17 @@ export class FileUpkeep {
     this.#graces.clear()
   }
 
-  /** Lists the partition's folder. Errors: 'archive-unavailable', 'no-leader', 'no-quorum'. */
-  compare(holder = this.#uploads.holder): Promise<Differences> {
-    const { target, replica, machine } = this.#parts
-    return target.upkeep.run(holder, async () => {
+  /** Lists the partition's folder. Without a caller, the work must have paid. Errors: 'archive-unavailable', 'overloaded', 'no-leader', 'no-quorum'. */
+  async compare(caller?: Holder): Promise<Differences> {
+    const { target, replica, machine, bounds } = this.#parts
+    if (caller !== undefined)
+      await target.budget.take('checks', turnOf(caller), LISTING_REQUESTS, tooManyChecks)
+    return target.upkeep.run(caller ?? this.#uploads.holder, async () => {
       await replica.readBarrier()
-      await target.checkMarker()
+      const route = await target.access.reach()
+      const { lossCount } = target.access
       const [folder, before] = [target.folderOf(replica.group), [...machine.archive.files()]]
-      const listed = await target.use((store) => store.list(folder))
+      const listed = await route.use((store) => store.list(folder))
       // A plan precedes its file. So after this barrier, the log has had a row for each listed file that it has planned.
       await replica.readBarrier()
       const sizes = new Map(listed.map(({ name, bytes }) => [name.slice(folder.length + 1), bytes]))
@@ -95,8 +125,17 @@ export class FileUpkeep {
         block.state === 'stored' &&
         machine.archive.plannedAt(block.slot) === block &&
         sizes.get(fileNameOf(block)) !== block.bytes
-      const missing = before.filter(isMissing)
+      const missing = before.filter(isMissing).sort((a, b) => a.from - b.from)
+      // A folder that was unmounted meanwhile lacks every file.
+      if (missing.length > 0) await route.checkMarker()
       const unknown = [...sizes.keys()].filter((name) => !known.has(name.replace(/\.new$/, '')))
+      this.#unknown = new Map(
+        unknown.slice(0, UNKNOWN_FILES_MAX).map((name) => [name, this.graceOfUnknown(name)]),
+      )
+      this.#missing = missing.filter(({ next }) => next > bounds.localStart)
+      this.#lossCount = lossCount
+      // Background comparisons report the files, and notice when they are back.
+      if (missing.length > 0) this.#compareAtMs = 0
       if (missing.length + unknown.length === 0) this.#comparisons.recovered()
       return { missing, unknown }
     })
@@ -116,6 +155,7 @@ export class FileUpkeep {
 
   /** Downloads a block and checks its checksums. Returns its fault, such as 'is missing', if it has one and is still in the list. */
   async verify(block: ArchivedBlock, holder = this.#uploads.holder): Promise<string | undefined> {
+    await this.#parts.target.budget.take('downloads', turnOf(holder), 1, tooManyChecks)
     const fault = await this.#faultOf(block, holder)
     this.#parts.reader.noteVerified(block, fault)
     return fault
@@ -124,10 +164,11 @@ export class FileUpkeep {
   #faultOf(block: ArchivedBlock, holder: Holder): Promise<string | undefined> {
     const { target, replica, machine } = this.#parts
     return target.transfers.run(holder, async () => {
-      await target.checkMarker()
       const name = target.fileOf(replica.group, block)
-      const file = await target.use((store) =>
-        store.get(name, { position: 0, bytes: block.bytes + 1 }, target.uploadMs),
+      const file = await target.access.download(
+        name,
+        { position: 0, bytes: block.bytes + 1 },
+        target.uploadMs,
       )
       try {
         if (file === undefined) throw new DamagedBlockError('is missing')
@@ -141,61 +182,6 @@ export class FileUpkeep {
         return machine.archive.plannedAt(block.slot)?.state === 'stored' ? error.message : undefined
       }
     })
-  }
-
-  /** See `ArchiveFiles.repair`. It refuses a second repair, because a queue of them would hold up the partition's uploads and erasures. */
-  async repair(name: string, holder: Holder | undefined): Promise<RepairedFile> {
-    if (this.#isRepairing)
-      throw new SynodError('overloaded', 'Another file of this partition is being repaired.', {
-        retryAfterMs: 1_000,
-      })
-    this.#isRepairing = true
-    return this.#repair(name, holder).finally(() => (this.#isRepairing = false))
-  }
-
-  #repair(name: string, holder: Holder | undefined): Promise<RepairedFile> {
-    const { machine, replica } = this.#parts
-    return this.#uploads.inTurn(async () => {
-      const block = machine.archive.list.find((each) => fileNameOf(each) === name)
-      const repaired = await (block === undefined
-        ? this.#deleteUnknown(name, holder)
-        : this.#rewrite(block, holder))
-      // The last comparison may have reported this file.
-      this.#comparisons.recovered()
-      this.#compareAtMs = 0
-      replica.wake()
-      return repaired
-    })
-  }
-
-  async #deleteUnknown(name: string, holder: Holder | undefined): Promise<RepairedFile> {
-    const { target, replica } = this.#parts
-    // Only a name from the listing is used, so a caller cannot reach outside of the folder.
-    if (!(await this.compare(holder)).unknown.includes(name))
-      throw new SynodError('not-found', 'The partition has no damaged or unknown file with this name.')
-    await target.checkMayDelete()
-    await target.use((store) => store.remove(`${target.folderOf(replica.group)}/${name}`))
-    return { wasUnknown: true, lostCount: 0 }
-  }
-
-  async #rewrite(block: ArchivedBlock, holder: Holder | undefined): Promise<RepairedFile> {
-    const { bounds } = this.#parts
-    if ((await this.verify(block, holder)) === undefined)
-      throw invalidField(
-        `The file ${fileNameOf(block)} is intact.`,
-        'To remove its records, trim the partition.',
-      )
-    let lostCount = 0
-    const skip = (error: unknown, offset: number): number => {
-      if (!hasCode(error, 'archive-damaged')) throw error
-      // The disks may still have the later records.
-      const next = Math.min(Number(error.facts['nextOffset']), bounds.localStart)
-      lostCount += next - offset
-      return next
-    }
-    const request = { from: Math.max(block.from, bounds.logStart), until: block.next, skip }
-    if ((await this.#uploads.upload(request)) !== undefined) return { wasUnknown: false, lostCount }
-    throw new SynodError('overloaded', 'The log has changed during the repair.', { retryAfterMs: 1_000 })
   }
 
   #nextDeletions(): Promise<void> | undefined {
@@ -235,23 +221,36 @@ export class FileUpkeep {
       .map((slot) => this.#graces.get(slot)!)
       .reduce((a, b) => (b.generation > a.generation ? b : a))
     await target.upkeep.run(this.#uploads.holder, async () => {
-      await target.checkMayDelete(latest)
-      for (const file of files) await target.use((store) => store.remove(target.fileOf(replica.group, file)))
+      const route = await target.reachForDeletion(latest)
+      for (const file of files) await route.use((store) => store.remove(target.fileOf(replica.group, file)))
     })
     await this.#uploads.propose({ kind: 'deleted', slots })
     for (const slot of slots) this.#graces.delete(slot)
   }
 
   #nextComparison(): Promise<void> | undefined {
-    const { machine, host, reader } = this.#parts
-    if (machine.archive.list.length === 0) return undefined
+    const { machine, host, reader, target } = this.#parts
+    const { lossCount, seemsLost } = target.access
+    if (machine.archive.list.length === 0) return void (this.#lossCount = lossCount)
+    if (lossCount !== this.#lossCount && !seemsLost) this.#compareAtMs = 0
     const { clock } = host.loop
     this.#compareAtMs ??= clock.nowMs() + COMPARE_MS.first
     if (clock.nowMs() < this.#compareAtMs) return void (this.dueMs = Math.min(this.dueMs, this.#compareAtMs))
+    const inMs = this.#turnInMs(LISTING_REQUESTS)
+    // What the last comparison has found stays in the status meanwhile.
+    if (inMs > 0 && this.#comparisons.error !== undefined) throw this.#comparisons.error as Error
+    if (inMs > 0) return void (this.dueMs = Math.min(this.dueMs, clock.nowMs() + inMs))
     return this.compare().then(({ missing, unknown }) => {
       if (missing.length > 0) throw reader.damaged(missing[0]!, 'is missing or has another size')
       if (unknown.length > 0) throw this.unknownFiles(unknown)
       this.#compareAtMs = clock.nowMs() + COMPARE_MS.next
     })
   }
+}
+
+function tooManyChecks(): SynodError {
+  return new SynodError('overloaded', 'This caller has too many checks waiting for the archive.', {
+    hint: 'Verify or repair one partition at a time.',
+    retryAfterMs: 1_000,
+  })
 }

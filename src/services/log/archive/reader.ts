@@ -2,7 +2,7 @@ import { firstIndex } from '../../../base/collections.ts'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import { slot, type GroupId } from '../../../base/ids.ts'
 import type { ByteRange } from '../../../base/object-store/store.ts'
-import type { Holder } from '../../../base/pools/holder.ts'
+import { turnOf, type Holder } from '../../../base/pools/holder.ts'
 import { waitAtMost, type Clock } from '../../../base/time/clock.ts'
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
@@ -11,7 +11,7 @@ import { batchIndex, takeUpTo } from '../batches/offsets.ts'
 import type { Found } from '../batches/opened-batches.ts'
 import { DamagedBlockError, footerRange, readFooter, readRowGroup, type RowGroup } from '../blocks/block.ts'
 import { CodecFailedError } from '../blocks/codec-thread.ts'
-import { archiveUnavailable, type BlockExtent } from '../port/archive.ts'
+import { archiveUnavailable, DOWNLOAD_BYTES_MIN, type BlockExtent } from '../port/archive.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
 import { batchBody } from '../records/committed-batch.ts'
@@ -19,7 +19,8 @@ import { isMarkerBatch } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
 import { batchesOfSegment } from '../records/segments.ts'
 import type { TimeTest } from '../records/time-steps.ts'
-import { fileNameOf, SMALL_REQUEST_MS, type ArchiveTarget } from './target.ts'
+import { SMALL_REQUEST_MS } from './store-access.ts'
+import { fileNameOf, type ArchiveTarget } from './target.ts'
 
 /** How long a read waits for the store. It is shorter than the timeout of a forwarded read. The load goes on, and a retry finds its result. */
 const WAIT_MS = 3_500
@@ -178,6 +179,7 @@ export class ArchiveReader {
       next = (group ?? block).next
       if (group === undefined || pages.batchesAround(this.#ownerOf(block), group.from) !== undefined) continue
       // Reads that wait for the store go first.
+      if (target.budget.waitMs('downloads', turnOf(holder ?? target.holderOf(this.#parts.group))) > 0) return
       if (target.reads.pool.used > 0 || !pages.hasRoomAhead((this.#loads.size + 1) * group.plainBytes)) return
       this.#load(block, group, holder).catch(() => {})
     }
@@ -224,17 +226,18 @@ export class ArchiveReader {
     const job = async () => {
       if (block.bytes === 0) throw new DamagedBlockError('was lost with a majority of the replicas')
       const file = target.fileOf(group, block)
-      const found = await target.use((store) => store.get(file, { position, bytes }, SMALL_REQUEST_MS))
-      holder?.payForDownload?.(found?.length ?? 0)
-      if (found !== undefined) return decode(found)
-      // A store that is not the cluster's archive lacks every file, although none is lost.
-      await target.checkMarker()
-      throw new DamagedBlockError('is missing')
+      const found = await target.access.download(file, { position, bytes }, SMALL_REQUEST_MS)
+      if (found === undefined) throw new DamagedBlockError('is missing')
+      holder?.payForDownload?.(Math.max(DOWNLOAD_BYTES_MIN, found.length))
+      return decode(found)
     }
     const error = () =>
       archiveUnavailable('Too many reads are waiting for the archive.', 'Retry in a moment.')
-    const own = { group: `partition:${group}`, caller: '', isAdmin: false }
-    return target.reads.run(holder ?? own, job, { clock, ms: WAIT_MS, error }).then(
+    const payer = holder ?? target.holderOf(group)
+    const fetching = target.budget
+      .take('downloads', turnOf(payer), 1, error)
+      .then(() => target.reads.run(payer, job, { clock, ms: WAIT_MS, error }))
+    return fetching.then(
       (result) => {
         if (this.#damage?.block === block && this.#damage.position === position) this.#damage = undefined
         return result

@@ -1,18 +1,19 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import { ignoreExpected } from '../../../base/errors.ts'
-import type { GroupId } from '../../../base/ids.ts'
-import { StoreError, type ObjectStore } from '../../../base/object-store/store.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { ObjectStore } from '../../../base/object-store/store.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { Placements } from '../../../replication/hosting/group-kind.ts'
+import type { Node } from '../../../replication/node.ts'
 import { recordUnavailable } from '../batches/batch-source.ts'
 import { PageCache } from '../batches/page-cache.ts'
 import type { BlockCodec, RowGroup } from '../blocks/block.ts'
-import { type ClaimState, archiveFolderOf, archiveUnavailable, noArchiveTarget } from '../port/archive.ts'
+import { type ClaimState, archiveFolderOf, archiveUnavailable } from '../port/archive.ts'
 import type { ArchivedBlock } from '../records/archived-blocks.ts'
+import { StoreBudget } from './budget.ts'
 import { FailedReads } from './failed-reads.ts'
+import { StoreAccess, type StoreRoute } from './store-access.ts'
 
-/** The time limit of a request that transfers at most one row group. */
-export const SMALL_REQUEST_MS = 30_000
 /** The time limit of an upload, from just before its plan. */
 const UPLOAD_MS = 60_000
 /** How long a row group waits for its reader. That is long, because a slow reader of many partitions would otherwise download it again. */
@@ -21,10 +22,6 @@ const CLAIM_EVERY_MS_MAX = 15_000
 /** The first claim in a grace period shows this cluster to a rival, which then has two intervals to show itself. */
 const CLAIMS_PER_GRACE = 3
 const FILE_BYTES_MIN = 256 * 1024
-/** No topic's name begins with a dot, so these files cannot collide with a topic's folder. */
-const MARKER = '.synod-archive'
-const MARKER_TEXT =
-  'Brokers use this folder only while it has this file. Move or copy it with the other files.\n'
 
 export interface ArchiveOptions {
   /** Undefined if the broker has no archive target. */
@@ -37,6 +34,8 @@ export interface ArchiveOptions {
   readonly nowMs: () => number
   /** The setting `archive.graceMs`. */
   readonly graceMs: number
+  /** The setting `archive.requestsPerSecond`. */
+  readonly requestsPerSecond: number
   readonly uploadMs?: number | undefined
   /** Whether the cluster has yet to decide if it runs on copies of its data folders. */
   readonly mayBeCopy: () => boolean
@@ -50,6 +49,9 @@ export interface ArchiveMetadata extends Placements {
     readonly areDeletionsPaused: boolean
     readonly claims: ClaimState
   }
+  brokers(): readonly { readonly id: BrokerId }[]
+  archivePayer(topic: string): string
+  requestLimitOf(payer: string): number | undefined
 }
 
 /** When this broker saw that a file was no longer needed: its monotonic time, and the generation of the cluster's claim. */
@@ -87,8 +89,8 @@ export class ArchiveTarget {
   })
   /** The row groups of the blocks that were read last, least recent first. */
   readonly footers = new Map<ArchivedBlock, Promise<readonly RowGroup[]>>()
-  /** How often the store was used. One use can be several requests, such as the pages of a listing. */
-  readonly useCounts = { succeeded: 0, failed: 0 }
+  readonly access: StoreAccess
+  readonly budget: StoreBudget
   readonly uploadMs: number
   /** The size at which a new block ends. It shrinks after a failed upload, so that a slow link still gets files through in time. */
   fileBytes: number
@@ -97,7 +99,10 @@ export class ArchiveTarget {
   readonly #options: ArchiveOptions
   readonly #metadata: ArchiveMetadata
 
-  constructor(metadata: ArchiveMetadata, options: ArchiveOptions) {
+  constructor(node: Node<ArchiveMetadata>, options: ArchiveOptions) {
+    const { metadata, clock } = node
+    this.access = new StoreAccess(node, options.store, (name) => this.pathOf(name))
+    this.budget = new StoreBudget(clock, options.requestsPerSecond, (payer) => metadata.requestLimitOf(payer))
     this.#metadata = metadata
     this.#options = options
     this.codec = options.codec
@@ -166,70 +171,38 @@ export class ArchiveTarget {
     return sh`synod topic files ${this.#metadata.partition(group)?.topic.name ?? 'TOPIC'} --verify`
   }
 
-  /** Runs requests to the store. Error: 'archive-unavailable'. */
-  async use<Result>(requests: (store: ObjectStore) => Promise<Result>): Promise<Result> {
-    const { store } = this.#options
-    if (store === undefined) throw noArchiveTarget()
-    try {
-      const result = await requests(store)
-      this.useCounts.succeeded++
-      return result
-    } catch (error) {
-      this.useCounts.failed++
-      throw error instanceof StoreError ? archiveUnavailable(error.message, error.hint, error) : error
-    }
+  /** The tenant that pays for a partition's background work. */
+  payerOf(group: GroupId): string {
+    return this.#metadata.archivePayer(this.#metadata.partition(group)?.topic.name ?? '')
   }
 
-  /** Marks the target as this cluster's archive. Call it only while no topic has files anywhere. */
-  mark(): Promise<void> {
-    return this.use((store) => store.put(this.pathOf(MARKER), Buffer.from(MARKER_TEXT), SMALL_REQUEST_MS))
-  }
-
-  /** Throws 'archive-unavailable' unless this is the cluster's archive, and not another bucket, or the empty mount point of a share. */
-  async checkMarker(): Promise<void> {
-    if (await this.has(MARKER)) return
-    throw archiveUnavailable(
-      `${this.name} is not the archive of this cluster, because it lacks the file ${this.pathOf(MARKER)}.`,
-      'Give all brokers the same --archive-target, and check that a shared folder is mounted.',
-    )
-  }
-
-  /** Whether the cluster's folder has this file. */
-  async has(name: string): Promise<boolean> {
-    const range = { position: 0, bytes: 1 }
-    return (await this.use((store) => store.get(this.pathOf(name), range, SMALL_REQUEST_MS))) !== undefined
-  }
-
-  /** Writes a small file, calls `whileThere` with its name, and deletes it. Error: 'archive-unavailable'. */
-  async probe(id: string, whileThere?: (name: string) => Promise<void>): Promise<void> {
-    const name = `.probe-${id}`
-    const remove = () => this.use((store) => store.remove(this.pathOf(name)))
-    try {
-      await this.use((store) => store.put(this.pathOf(name), Buffer.from(id), SMALL_REQUEST_MS))
-      await whileThere?.(name)
-    } catch (error) {
-      // A write that has failed may still have created the file. The caller need not wait for a store that may hang.
-      remove().catch(ignoreExpected)
-      throw error
-    }
-    await remove()
+  /** The identity under which that work waits. All partitions of a payer share one turn, apart from the payer's own calls. */
+  holderOf(group: GroupId): Holder {
+    return { group: `topics:${this.payerOf(group)}`, caller: `partition:${group}`, isAdmin: false }
   }
 
   /** Throws 'archive-unavailable' if this broker must delete nothing, because another cluster may be using the same files. */
-  async checkMayDelete(grace?: GracePeriod): Promise<void> {
-    const check = () => {
-      if (!this.isReady || this.#options.mayBeCopy())
-        throw archiveUnavailable('The broker is still starting, and deletes no files yet.', undefined)
-      if (this.#metadata.archive.areDeletionsPaused)
-        throw archiveUnavailable(
-          'Deletions are paused, as they are after an unsafe recovery, or if a copy of this cluster may use the same files.',
-          'If no other cluster uses these files any longer: synod archive resume',
-        )
-    }
-    check()
-    await this.checkMarker()
-    check()
-    if (grace !== undefined && !this.hasEnoughClaims(grace))
+  checkNotPaused(): void {
+    if (!this.isReady || this.#options.mayBeCopy())
+      throw archiveUnavailable('The broker is still starting, and deletes no files yet.', undefined)
+    if (this.#metadata.archive.areDeletionsPaused)
+      throw archiveUnavailable(
+        'Deletions are paused, as they are after an unsafe recovery, or if a copy of this cluster may use the same files.',
+        'If no other cluster uses these files any longer: synod archive resume',
+      )
+  }
+
+  /** A route for deleting the files of this grace period. Error: 'archive-unavailable'. */
+  async reachForDeletion(grace: GracePeriod): Promise<StoreRoute> {
+    this.checkNotPaused()
+    const route = await this.access.reach()
+    this.checkMayDelete(grace)
+    return route
+  }
+
+  checkMayDelete(grace: GracePeriod): void {
+    this.checkNotPaused()
+    if (!this.hasEnoughClaims(grace))
       throw archiveUnavailable(
         'The controller is still making sure that no copy of this cluster uses the same files.',
         'That takes a minute, if it can write to the archive. `synod doctor` checks that.',

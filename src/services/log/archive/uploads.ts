@@ -20,9 +20,12 @@ import { packSegments } from '../records/segments.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 import type { AddTask } from '../retention/trimming.ts'
 import type { ArchiveReader } from './reader.ts'
+import type { StoreRoute } from './store-access.ts'
 import type { ArchiveTarget } from './target.ts'
 
 const STEP_TIMEOUT_MS = 10_000
+/** A file that goes through another broker shares the link with forwarded requests, and must not hold them up. */
+const RELAYED_FILE_BYTES = 4 * 1024 * 1024
 /** How much the archive's background work reads before it lets other work run. */
 export const ARCHIVE_PAGE: ReadLimits = { recordsMax: 2_000, bytesMax: 256 * 1024 }
 
@@ -68,7 +71,7 @@ export class Uploads {
 
   /** The identity under which this partition's background work waits for the target. */
   get holder(): Holder {
-    return { group: `partition:${this.#parts.replica.group}`, caller: '', isAdmin: false }
+    return this.#parts.target.holderOf(this.#parts.replica.group)
   }
 
   /** Runs `work` when this leader has no other upload, knows the whole log, and has abandoned the plan of any earlier attempt or leader. */
@@ -96,14 +99,17 @@ export class Uploads {
     // The caller chose the range by the log as it is now. The state machine rejects the plan if that is out of date by then.
     const basis = replica.appliedSlot
     return target.transfers.run(this.holder, async () => {
-      await target.checkMarker()
+      const route = await target.access.reach()
       // Encoding is costly, so during an outage a small file finds out whether the store takes writes again.
-      if (this.#hasFailed) await target.probe(`${replica.group}`)
-      const { file, facts, removes } = await this.#build(request)
+      if (this.#hasFailed) await route.probe(`${replica.group}`)
+      const { file, facts, removes } = await this.#build(
+        request,
+        route === target.access.own ? Infinity : RELAYED_FILE_BYTES,
+      )
       const deadlineMs = host.loop.clock.nowMs() + target.uploadMs
       const planned = await this.#plan(facts, basis, removes)
       if (planned === undefined) return undefined
-      await this.#put(planned, file, deadlineMs)
+      await this.#put(route, planned, file, deadlineMs)
       return this.#store(planned)
     })
   }
@@ -127,14 +133,14 @@ export class Uploads {
     return (await this.#parts.replica.propose(proposal)).slot
   }
 
-  async #build({ from, until, limit, keeps, skip }: BlockRequest) {
+  async #build({ from, until, limit, keeps, skip }: BlockRequest, fileBytesMax: number) {
     const { records, target, replica, machine, host } = this.#parts
     const replaced = machine.archive.at(from)
     const builder = new BlockBuilder(target.codec, from)
     const isFull = () =>
       limit !== undefined &&
       builder.next >= limit.leastNext &&
-      (builder.plainBytes >= limit.plainBytes || builder.bytes >= target.fileBytes)
+      (builder.plainBytes >= limit.plainBytes || builder.bytes >= Math.min(fileBytesMax, target.fileBytes))
     let [lastMs, hasSkipped] = [0, false]
     // Compare with the old block, not with what is read: a round may have erased records from the disk that the block still has.
     let removedCount = replaced?.recordCount ?? 0
@@ -164,15 +170,20 @@ export class Uploads {
     return planned?.slot === slot ? planned : undefined
   }
 
-  async #put(planned: ArchivedBlock, file: Buffer<ArrayBuffer>, deadlineMs: number): Promise<void> {
+  async #put(
+    route: StoreRoute,
+    planned: ArchivedBlock,
+    file: Buffer<ArrayBuffer>,
+    deadlineMs: number,
+  ): Promise<void> {
     const { target, replica, host } = this.#parts
     const leftMs = Math.floor(deadlineMs - host.loop.clock.nowMs())
     if (leftMs <= 0) throw archiveUnavailable('The time for an upload ended before it began.', undefined)
     this.#hasFailed = true
     try {
-      await target.use((store) => store.put(target.fileOf(replica.group, planned), file, leftMs))
+      await route.use((store) => store.put(target.fileOf(replica.group, planned), file, leftMs))
       // A shared folder that was unmounted meanwhile has taken the file on this machine's own disk.
-      await target.checkMarker()
+      await route.checkMarker()
       this.#hasFailed = false
     } finally {
       target.noteUpload(!this.#hasFailed)

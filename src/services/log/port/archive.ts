@@ -1,6 +1,9 @@
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
+
+/** A request to the store counts as at least this many read bytes, or tiny files and failing reads would be free. */
+export const DOWNLOAD_BYTES_MIN = 8 * 1024
 
 /** What a range of offsets holds. Times are epoch milliseconds, and 0 if it has no records. */
 export interface BlockExtent {
@@ -57,6 +60,8 @@ export interface ClaimState {
   readonly resumedAt: number
   /** Another cluster's claim was found since then. Deletions are paused while this is set. */
   readonly hasRival: boolean
+  /** The claims of other clusters that an operator has dismissed by resuming. The next renewal removes them. */
+  readonly dismissed?: readonly string[]
 }
 
 export interface ArchiveFile extends Omit<BlockExtent, 'plainBytes'> {
@@ -85,6 +90,8 @@ export interface FilePage {
   readonly localFrom: number
   /** All records below this offset are archived. */
   readonly archivedBelow: number
+  /** The size of the partition on the leader's disk. */
+  readonly localBytes: number
   /** With `verifies`, on the last page: up to 1,000 files in the partition's folder that its log does not know. */
   readonly unknown?: readonly string[] | undefined
 }
@@ -94,6 +101,18 @@ export interface RepairedFile {
   readonly wasUnknown: boolean
   /** How many of its offsets could not be read anywhere, and are now gaps. */
   readonly lostCount: number
+}
+
+/** `check` changes nothing. `rewrite` replaces the missing files whose records are all on the disks, and `give-up` the others too. */
+export type RebuildMode = 'check' | 'rewrite' | 'give-up'
+
+export interface RebuiltFiles {
+  /** The files that were missing before this step, and how many of their offsets the disks lacked too. */
+  readonly missingCount: number
+  readonly lostCount: number
+  readonly rewrittenCount: number
+  /** If not, the step has run out of time, and another one goes on. */
+  readonly isDone: boolean
 }
 
 interface PartitionRef {
@@ -113,6 +132,8 @@ export interface ArchiveFiles {
    * Errors: 'not-found', 'invalid-field' if the file is intact, 'archive-unavailable'.
    */
   repair(ref: PartitionRef, name: string): Promise<RepairedFile>
+  /** One step of dealing with all missing files of the partition. Errors: 'archive-unavailable', 'overloaded'. */
+  rebuild(ref: PartitionRef, mode: RebuildMode): Promise<RebuiltFiles>
 }
 
 /** The folder of a topic or of one partition, below the folder of its cluster. The id keeps a recreated topic apart from the former one. */
@@ -123,6 +144,12 @@ export function archiveFolderOf({ name, id }: { name: string; id: string }, part
 
 export function archiveUnavailable(detail: string, hint: string | undefined, cause?: unknown): SynodError {
   return new SynodError('archive-unavailable', detail, { hint, retryAfterMs: 1_000, cause })
+}
+
+/** Charges a read that has failed in the archive. Only the broker that the caller has asked knows its limits, and an error carries no count. */
+export function payForFailedRead(holder: Holder | undefined, error: unknown): void {
+  if (hasCode(error, 'archive-unavailable') || hasCode(error, 'archive-damaged'))
+    holder?.payForDownload?.(DOWNLOAD_BYTES_MIN)
 }
 
 export function noArchiveTarget(): SynodError {

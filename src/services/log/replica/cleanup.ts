@@ -77,6 +77,7 @@ export class Cleanup {
       config: localRetentionOf(config),
       clock,
       search: records,
+      releasableBelow: () => this.archiver?.upkeep.releasableBelow ?? parts.bounds.archivedBelow,
     })
     this.#lateCheckpoints = new LateCheckpoints({
       ...parts,

@@ -64,6 +64,7 @@ export class Trimming {
   readonly #time: RecordTime
   readonly #ages: CheckpointAges
   readonly #search: Search
+  readonly #releasableBelow: () => number
   #config: TopicConfig
   readonly #task: BackgroundTask
   /** The bytes of the tombstones that this replica has accepted since the partition became full. */
@@ -86,7 +87,10 @@ export class Trimming {
     readonly time: RecordTime
     readonly search: Search
     readonly addTask: AddTask
+    /** With an archive: the offset below which it has all records. */
+    readonly releasableBelow: () => number
   }) {
+    this.#releasableBelow = options.releasableBelow
     this.#task = options.addTask('retention', () => this.#nextStep(), { min: RETRY_MS, max: 4 * RETRY_MS })
     this.#search = options.search
     this.#replica = options.replica
@@ -311,7 +315,7 @@ export class Trimming {
     const wanted = await find()
     const { archive } = this.#config
     const limit = archive
-      ? await this.#search.appendStartOf(this.#bounds.archivedBelow)
+      ? await this.#search.appendStartOf(this.#releasableBelow())
       : this.#machine.stableOffset
     const beforeOffset = Math.min(wanted, limit)
     // Give up if the settings changed during the search, which replaces `#isExact`. The offset may not fit the new retention.
@@ -339,7 +343,7 @@ export class Trimming {
         keyCount * KEY_BYTES +
         transactions.abortedCount * ABORTED_BYTES +
         archive.list.length * FILE_BYTES,
-      stableOffset: isArchived ? this.#bounds.archivedBelow : this.#machine.stableOffset,
+      stableOffset: isArchived ? this.#releasableBelow() : this.#machine.stableOffset,
       copiedBytes: rounds.copiedBytes(shownFrom),
     }
   }

@@ -1,9 +1,12 @@
 import { sh } from '../../../base/codec/shell-word.ts'
+import { limitsOf } from '../../../base/display/record-loss.ts'
 import { configError, hasCode, messageWithHint, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
+import { bytesText } from '../../../base/sizes.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import {
   archiveProblem,
+  cleanupOf,
   DEFAULT_TOPIC_CONFIG,
   topicSettings,
   type TopicConfig,
@@ -14,14 +17,19 @@ import type { Call } from '../../../replication/routing/call.ts'
 import type { Author } from '../../access/principal.ts'
 import type { ArchiveTarget } from '../../log/archive/target.ts'
 import type { ArchiveFiles } from '../../log/port/archive.ts'
-import type { ControllerCalls } from '../controller-calls.ts'
+import { errorAfterCommit, type ControllerCalls } from '../controller-calls.ts'
 import type { Metadata } from '../machine/metadata.ts'
+import { payerFor } from '../machine/tables/topic-table.ts'
 import type { ArchiveAdmin, BrokerArchive, ClusterArchive } from '../port/archive.ts'
 import type { ArchiveClaims } from './archive-claims.ts'
 
 const ASK_MS = 5_000
 /** Each deleted topic has a row in the metadata until its files are gone. */
-const DELETED_TOPICS_MAX = 10_000
+const DELETED_TOPICS_MAX = { all: 10_000, ofPayer: 1_000 }
+/** How long a passed check holds for further topics. */
+const CHECKED_MS = 10_000
+/** Callers share the checks and the reports, which therefore have one budget. */
+const ALL_CALLERS = 'all callers'
 const SAME_TARGET =
   'Start all brokers with the same --archive-target: an S3 URL, or a folder that they share.'
 
@@ -38,7 +46,11 @@ export class ArchiveChecks implements ArchiveAdmin {
   readonly #call: Call<string | null, Report>
   /** Concurrent callers share these, so that no number of them multiplies the requests to the store. */
   readonly #sharedCheck = sharedRun(() => this.#checkShared())
-  readonly #sharedReports = sharedRun(() => this.#askAll(null))
+  readonly #sharedReports = sharedRun(async () => {
+    if (this.#node.metadata.archive.isInUse) await this.#target.budget.take('checks', ALL_CALLERS, 2)
+    return this.#askAll(null)
+  })
+  #checkedAtMs = -Infinity
 
   constructor(
     node: Node<Metadata>,
@@ -78,19 +90,39 @@ export class ArchiveChecks implements ArchiveAdmin {
     await this.#controller.catchUp()
     const { isInUse, areDeletionsPaused, claims } = this.#node.metadata.archive
     // After a recovery, the controller may not have found the claims of the lost history yet.
-    if (!arePaused && areDeletionsPaused && isInUse)
-      await this.#claims.removeRivals().catch((error: unknown) => {
-        if (claims.hasRival || !hasCode(error, 'archive-unavailable')) throw error
-      })
-    await this.#controller.change({ kind: 'setDeletionsPaused', arePaused, by })
+    const resumes = !arePaused && areDeletionsPaused && isInUse
+    const dismissed = !resumes
+      ? undefined
+      : await this.#claims.rivals().catch((error: unknown): undefined => {
+          if (claims.hasRival || !hasCode(error, 'archive-unavailable')) throw error
+        })
+    await this.#controller.change({ kind: 'setDeletionsPaused', arePaused, dismissed, by })
+  }
+
+  async markAgain(by: Author): Promise<void> {
+    await this.#controller.catchUp()
+    if (!this.#node.metadata.archive.isInUse) throw new SynodError('not-found', 'No topic has an archive.')
+    // A broker that still has the old files does not see the probe, and so stops this.
+    await this.#probe('A broker that is down may still have the files. Start it, or remove it.')
+    // The old files may turn up again, and must then outlive the rows that a rebuild drops.
+    await this.#controller.change({ kind: 'setDeletionsPaused', arePaused: true, by })
+    await this.#target.access.own.mark().catch((cause: unknown) => {
+      throw errorAfterCommit('the marker may not be written', { hint: 'Repeat the command.', cause })
+    })
   }
 
   /** Call it before a topic is created or altered. Errors: 'invalid-config', 'archive-not-ready', 'archive-in-use'. */
-  async checkChange(before: Topic | undefined, change: Partial<TopicConfig>): Promise<void> {
+  async checkChange(
+    before: Topic | undefined,
+    change: Partial<TopicConfig>,
+    by: Author | undefined,
+  ): Promise<void> {
     if (change.archive === undefined || change.archive === (before?.config.archive ?? false)) return
-    if (!change.archive) return this.#checkUnused(before!)
-    const problem = archiveProblem(topicSettings.merge(before?.config ?? DEFAULT_TOPIC_CONFIG, change))
+    const after = topicSettings.merge(before?.config ?? DEFAULT_TOPIC_CONFIG, change)
+    const problem = archiveProblem(after)
     if (problem !== undefined) throw configError(problem)
+    if (before !== undefined) await this.#checkKeepsRecords(before, after)
+    if (!change.archive) return
     await this.#controller.catchUp()
     // The id names the cluster's folder. A new cluster is ready a moment before its controller has recorded it.
     if (this.#node.metadata.clusterId === '')
@@ -98,6 +130,7 @@ export class ArchiveChecks implements ArchiveAdmin {
         hint: 'Retry in a moment.',
         retryAfterMs: 200,
       })
+    this.#checkDeletedTopics(before ? this.#node.metadata.archivePayer(before.name) : payerFor(by?.principal))
     await this.#sharedCheck().catch((error: unknown) => {
       throw hasCode(error, 'archive-unavailable')
         ? notReady(this.#node.self.broker, error.message, error.hint)
@@ -105,38 +138,64 @@ export class ArchiveChecks implements ArchiveAdmin {
     })
   }
 
-  /** Has all brokers read a new file. That also finds folders which have the same path on each machine, but are not shared. */
-  async #checkShared(): Promise<void> {
-    const { metadata, newId } = this.#node
-    const { isInUse, deleted } = metadata.archive
-    if (deleted.size >= DELETED_TOPICS_MAX)
+  #checkDeletedTopics(payer: string): void {
+    const { deleted } = this.#node.metadata.archive
+    const ownCount = [...deleted.values()].filter((each) => each.payer === payer).length
+    const isFull = deleted.size >= DELETED_TOPICS_MAX.all
+    if (isFull || ownCount >= DELETED_TOPICS_MAX.ofPayer)
       throw new SynodError(
         'archive-not-ready',
-        `The files of ${deleted.size} deleted topics are still in the archive.`,
-        {
-          hint: '`synod doctor` says why they are not deleted.',
-        },
+        `The files of ${isFull ? deleted.size : ownCount} deleted topics are still in the archive.`,
+        { hint: 'Retry when they are deleted. `synod doctor` says if anything prevents that.' },
       )
-    if (isInUse) await this.#target.checkMarker()
-    await this.#target.probe(newId(), async (probe) => {
-      for (const [broker, report] of await this.#askAll(probe)) {
-        if (report?.problem !== undefined) throw notReady(broker, report.problem, SAME_TARGET)
-        // Later, a broker that is down does no harm: it uses its target only if that has the marker.
-        if (report === undefined && !isInUse)
-          throw notReady(
-            broker,
-            'The broker, or its archive target, does not respond.',
-            'The first topic with an archive needs all brokers.',
-          )
-      }
-    })
-    if (!isInUse) await this.#target.mark()
   }
 
-  async #checkUnused(topic: Topic): Promise<void> {
+  async #checkShared(): Promise<void> {
+    const { metadata, clock } = this.#node
+    const { access, budget } = this.#target
+    if (metadata.archive.isInUse && clock.nowMs() - this.#checkedAtMs < CHECKED_MS) return
+    await budget.take('checks', ALL_CALLERS, 4)
+    const { isInUse } = metadata.archive
+    if (isInUse) await access.own.checkMarker()
+    // Later, a broker that is down does no harm: it uses its target only if that has the marker.
+    await this.#probe(isInUse ? undefined : 'The first topic with an archive needs all brokers.')
+    if (isInUse) this.#checkedAtMs = clock.nowMs()
+    else await access.own.mark()
+  }
+
+  /**
+   * Has the brokers read a new file. That also finds folders which have the same path on each machine, but are not shared.
+   * With `whyAll`, each of them must respond.
+   */
+  #probe(whyAll: string | undefined): Promise<void> {
+    return this.#target.access.own.probe(this.#node.newId(), async (probe) => {
+      for (const [broker, report] of await this.#askAll(probe)) {
+        if (report?.problem !== undefined) throw notReady(broker, report.problem, SAME_TARGET)
+        if (report === undefined && whyAll !== undefined)
+          throw notReady(broker, 'The broker, or its archive target, does not respond.', whyAll)
+      }
+    })
+  }
+
+  /** Refuses to turn the archive on or off if that could delete records. `retentionBytes` counts files with it, and the disk without. */
+  async #checkKeepsRecords(topic: Topic, after: TopicConfig): Promise<void> {
+    const limit = limitsOf(cleanupOf(after)).bytes
+    if (after.archive && limit === Infinity) return
     for (const { partition } of topic.partitions) {
-      const { files, archivedBelow } = await this.#files.files({ topic, partition }, { from: 0, limit: 1 })
-      if (files.length === 0) continue
+      const { files, archivedBelow, localBytes } = await this.#files.files(
+        { topic, partition },
+        { from: 0, limit: 1 },
+      )
+      // Files can be larger than the log, if producers have compressed their batches better.
+      const neededBytes = after.archive ? 2 * localBytes : localBytes
+      if (after.archive || files.length === 0) {
+        if (neededBytes <= limit) continue
+        throw configError({
+          field: 'retentionBytes',
+          detail: `Partition ${partition} of '${topic.name}' has ${bytesText(localBytes)} on disk. ${after.archive ? 'With an archive, retentionBytes counts its files, which can be larger, and so could' : 'Without an archive, retentionBytes counts that size, and so would'} delete records.`,
+          hint: `In the same change, raise retentionBytes above ${bytesText(neededBytes)}, or remove it. You can lower it afterwards.`,
+        })
+      }
       throw new SynodError(
         'archive-in-use',
         `Partition ${partition} of '${topic.name}' has its records below offset ${archivedBelow} in the archive.`,
@@ -156,14 +215,15 @@ export class ArchiveChecks implements ArchiveAdmin {
 
   async #report(probe: string | null): Promise<Report> {
     const target = this.#target
+    const { own } = target.access
     try {
       if (probe !== null) {
         const problem = `${target.name} lacks a file that another broker has just written to its own target.`
-        return (await target.has(probe)) ? {} : { problem }
+        return (await own.has(probe)) ? {} : { problem }
       }
       if (!this.#node.metadata.archive.isInUse) return { target: target.name }
-      await target.checkMarker()
-      return { target: target.name, keepsVersions: await target.use((store) => store.keepsVersions()) }
+      await own.checkMarker()
+      return { target: target.name, keepsVersions: await own.use((store) => store.keepsVersions()) }
     } catch (error) {
       if (!hasCode(error, 'archive-unavailable')) throw error
       return {

@@ -1,11 +1,14 @@
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import type { Node } from '../../../replication/node.ts'
-import { SMALL_REQUEST_MS, type ArchiveTarget } from '../../log/archive/target.ts'
+import { SMALL_REQUEST_MS, type StoreRoute } from '../../log/archive/store-access.ts'
+import type { ArchiveTarget } from '../../log/archive/target.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 import type { Metadata } from '../machine/metadata.ts'
 
 /** No topic's name begins with a dot. */
 const CLAIMS = '.synod-claims'
+/** Bounds the command that dismisses them. Each cluster has one or two claims. */
+const RIVALS_MAX = 100
 const CLAIM_TEXT = Buffer.from('A cluster that uses this archive replaces this file regularly.\n')
 
 /**
@@ -36,41 +39,37 @@ export class ArchiveClaims {
     this.#task.stop()
   }
 
-  /** Removes the claims of other clusters. One that still runs writes a new one. Error: 'archive-unavailable'. */
-  async removeRivals(): Promise<void> {
-    await this.#remove(
-      (await this.#list()).filter((id) => !this.#node.metadata.archive.claims.ids.includes(id)),
-    )
+  /** The claims of other clusters. Error: 'archive-unavailable'. */
+  async rivals(): Promise<string[]> {
+    const found = await this.#list(await this.#target.access.reach())
+    return found.filter((id) => !this.#node.metadata.archive.claims.ids.includes(id)).slice(0, RIVALS_MAX)
   }
 
   async #renew(): Promise<void> {
     const { metadata, clock, newId } = this.#node
     if (!this.#group.isController || !metadata.archive.isInUse) return
     if (clock.nowMs() < this.#dueAtMs) return this.wake()
-    const { ids, generation } = metadata.archive.claims
-    const [found, latest] = [await this.#list(), ids.at(-1)]
-    const hasRival = found.some((id) => !ids.includes(id))
+    const { ids, generation, dismissed = [] } = metadata.archive.claims
+    const route = await this.#target.access.reach()
+    const [found, latest] = [await this.#list(route), ids.at(-1)]
+    const known = found.filter((id) => ids.includes(id) || dismissed.includes(id))
+    const hasRival = known.length < found.length
     // A generation counts only if other clusters could see its claim.
     if (latest === undefined || found.includes(latest) || (hasRival && !metadata.archive.claims.hasRival)) {
-      await this.#remove(found.filter((id) => id !== latest && ids.includes(id)))
+      for (const id of known) if (id !== latest) await route.use((store) => store.remove(this.#fileOf(id)))
       await this.#group.submit({ kind: 'renewArchiveClaim', generation, id: newId(), hasRival })
     }
     const id = metadata.archive.claims.ids.at(-1)
     if (id !== undefined)
-      await this.#target.use((store) => store.put(this.#fileOf(id), CLAIM_TEXT, SMALL_REQUEST_MS))
+      await route.use((store) => store.put(this.#fileOf(id), CLAIM_TEXT, SMALL_REQUEST_MS))
     this.#dueAtMs = clock.nowMs() + this.#target.claimEveryMs
     this.wake()
   }
 
-  async #list(): Promise<string[]> {
-    await this.#target.checkMarker()
-    const files = await this.#target.use((store) => store.list(this.#target.pathOf(CLAIMS)))
+  async #list(route: StoreRoute): Promise<string[]> {
+    const files = await route.use((store) => store.list(this.#target.pathOf(CLAIMS)))
     // A folder can also hold unfinished files, and those of NFS or a file manager. Their names have a dot.
     return files.map(({ name }) => name.split('/').at(-1)!).filter((id) => !id.includes('.'))
-  }
-
-  async #remove(ids: readonly string[]): Promise<void> {
-    for (const id of ids) await this.#target.use((store) => store.remove(this.#fileOf(id)))
   }
 
   #fileOf(id: string): string {

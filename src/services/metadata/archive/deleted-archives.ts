@@ -10,6 +10,8 @@ import type { DeletedArchive } from '../machine/tables/tables.ts'
 
 const ASK_MS = 2_000
 const DELETIONS_AT_ONCE = 8
+/** This many partitions share the two looks at the marker. */
+const PARTITIONS_PER_STEP = 20
 
 /**
  * Deletes the archived files of deleted topics, while this broker is the controller. It empties a topic's folder twice: after the grace period, and again
@@ -24,6 +26,8 @@ export class DeletedArchives {
   /** For each folder that has been emptied once: the monotonic time of its last emptying, or Infinity until all brokers know. */
   readonly #finalAtMs = new Map<string, number>()
   readonly #graces = new Map<string, GracePeriod>()
+  /** For each folder that is partly emptied: the next partition. */
+  readonly #nextPartitions = new Map<string, number>()
 
   constructor(node: Node<Metadata>, group: MetadataGroup, target: ArchiveTarget) {
     this.#node = node
@@ -53,18 +57,22 @@ export class DeletedArchives {
     const { metadata, clock } = this.#node
     const { deleted } = metadata.archive
     const finalAtMs = this.#finalAtMs
-    for (const byTopic of [finalAtMs, this.#graces])
+    for (const byTopic of [finalAtMs, this.#graces, this.#nextPartitions])
       for (const id of byTopic.keys()) if (deleted.get(id) === undefined) byTopic.delete(id)
     for (const { id } of deleted.values())
       if (!this.#graces.has(id)) this.#graces.set(id, this.#target.beginGrace())
     const erased = new Set(
       metadata.erasures().map(({ operation: { subject } }) => subject.kind === 'erase' && subject.topic),
     )
+    // A payer gets the budget that it has now. Its other topics wait for a later round, behind those of the other payers.
+    const spent = new Set<string>()
     for (const topic of [...deleted.values()]) {
       if (!this.#group.isController || this.#task.isStopped) return
       const [atMs, grace] = [finalAtMs.get(topic.id), this.#graces.get(topic.id)!]
       if ((atMs ?? this.#target.endOf(grace, erased.has(topic.name))) > clock.nowMs()) continue
-      await this.#empty(topic, grace)
+      const { payer = '' } = topic
+      if (this.#target.budget.waitMs('deletions', payer) > 0) spent.add(payer)
+      if (spent.has(payer) || !(await this.#emptySome(topic, grace))) continue
       if (atMs === undefined) finalAtMs.set(topic.id, Infinity)
       else await this.#group.submit({ kind: 'forgetArchive', topicId: topic.id })
     }
@@ -81,14 +89,24 @@ export class DeletedArchives {
     return members.every((id) => (slots.get(id) ?? 0) >= slot)
   }
 
-  async #empty(topic: DeletedArchive, grace: GracePeriod): Promise<void> {
+  /** Empties the folders of the next partitions, and returns whether those were the last. The uploads have paid for the deletions. */
+  async #emptySome(topic: DeletedArchive, grace: GracePeriod): Promise<boolean> {
     const target = this.#target
+    const first = this.#nextPartitions.get(topic.id) ?? 0
+    const end = Math.min(topic.partitionCount, first + PARTITIONS_PER_STEP)
+    const route = await target.reachForDeletion(grace)
+    target.budget.pay('deletions', topic.payer ?? '', end - first + 2)
     // Listing each partition by itself bounds the memory.
-    for (let partition = 0; partition < topic.partitionCount; partition++) {
-      await target.checkMayDelete(grace)
+    for (let partition = first; partition < end; partition++) {
       const folder = target.pathOf(archiveFolderOf(topic, partition))
-      for (const files of inParts(await target.use((store) => store.list(folder)), DELETIONS_AT_ONCE))
-        await target.use((store) => Promise.all(files.map(({ name }) => store.remove(name))))
+      for (const files of inParts(await route.use((store) => store.list(folder)), DELETIONS_AT_ONCE)) {
+        target.checkMayDelete(grace)
+        await route.use((store) => Promise.all(files.map(({ name }) => store.remove(name))))
+      }
     }
+    // A folder that was unmounted meanwhile only looks empty.
+    await route.checkMarker()
+    this.#nextPartitions.set(topic.id, end % topic.partitionCount)
+    return end === topic.partitionCount
   }
 }

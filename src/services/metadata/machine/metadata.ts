@@ -33,7 +33,7 @@ import { currentStore } from './store-replacement.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { PastRequest } from './tables/request-history.ts'
 import { Tables } from './tables/tables.ts'
-import type { AssignedLoad } from './tables/topic-table.ts'
+import { archivePayerOf, type AssignedLoad } from './tables/topic-table.ts'
 
 /** The cluster's topics, brokers, operations, keys, issuers and webhooks, as a deterministic state machine. */
 export class Metadata extends RowMachine<MetadataApplied> {
@@ -95,6 +95,15 @@ export class Metadata extends RowMachine<MetadataApplied> {
       claims: tables.cluster.claims ?? NO_CLAIMS,
       deleted,
     }
+  }
+
+  archivePayer(topic: string): string {
+    return archivePayerOf(this.#tables.topics.get(topic))
+  }
+
+  /** The `requestsPerSecond` of a payer that is an API key. */
+  requestLimitOf(payer: string): number | undefined {
+    return this.#tables.access.key(payer.replace(/^api-key:/, ''))?.limits?.requestsPerSecond
   }
 
   get partitionCount(): number {

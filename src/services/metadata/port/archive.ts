@@ -30,4 +30,6 @@ export interface ArchiveAdmin {
   describe(): Promise<ClusterArchive>
   /** Stops all deletions of files, or lets them go on. Errors: 'no-leader', 'no-quorum', and after a conflict 'archive-unavailable'. */
   setDeletionsPaused(arePaused: boolean, by: Author): Promise<void>
+  /** Pauses deletions, and writes the marker again, if all brokers share the target. Errors: 'not-found', 'archive-not-ready', 'archive-unavailable'. */
+  markAgain(by: Author): Promise<void>
 }

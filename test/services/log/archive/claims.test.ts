@@ -11,7 +11,7 @@ import { Bucket } from './scene.ts'
 /** One broker whose topic has one archived file. */
 async function original(t: TestContext, graceMs = 4_000) {
   const bucket = new Bucket()
-  const options = { size: 1, archive: () => bucket, config: { archive: { graceMs } } }
+  const options = { size: 1, archive: () => bucket, config: { archive: { graceMs, requestsPerSecond: 10 } } }
   const cluster = await TestCluster.start(t, options)
   const topic = await cluster.topic('orders', { archive: true, archiveWithinMs: 1_000 })
   await write(cluster, topic, 'a=1')
@@ -93,3 +93,23 @@ for (const name of ['appends', 'deletes the topic'])
     await cluster.until(() => assert.equal(metadata.operation(id)!.state, 'done'), { withinMs: 180_000 })
     assert.ok(!hasFile())
   })
+
+test('the repair of an unknown file gives a clone the time to object, and a refused resume removes no claim @long', async (t) => {
+  const { cluster, bucket, topic, clone } = await original(t)
+  const copy = await clone()
+  const before = bucket.blocks
+  await write(copy, topic, 'b=1')
+  await copy.pass(3_000)
+  const upload = bucket.blocks.find((name) => !before.includes(name))!
+  const { archive } = cluster.ports(1)
+  const repairing = archive.repair({ topic, partition: 0 }, upload.split('/').at(-1)!)
+  assert.match((await cluster.refused(repairing, 'archive-unavailable')).message, /Deletions are paused/)
+  assert.ok(bucket.files.has(upload))
+
+  await cluster.refused(
+    archive.setDeletionsPaused(false, { principal: 'api-key:gone', keyId: 'gone' }),
+    'forbidden',
+  )
+  const claim = copy.broker(1).node.metadata.archive.claims.ids.at(-1)!
+  assert.ok([...bucket.files.keys()].some((name) => name.endsWith(claim)))
+})

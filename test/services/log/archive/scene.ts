@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { StoreError, type ByteRange } from '../../../../src/base/object-store/store.ts'
+import { StoreError, type ByteRange, type ObjectStore } from '../../../../src/base/object-store/store.ts'
 import { sleep, type Clock } from '../../../../src/base/time/clock.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { MemoryShares } from '../../../../src/broker/config/memory.ts'
@@ -69,12 +69,25 @@ export class Bucket extends MemoryObjectStore {
   }
 }
 
+function mounted(current: () => ObjectStore): ObjectStore {
+  return {
+    target: current().target,
+    put: (...given) => current().put(...given),
+    get: (...given) => current().get(...given),
+    list: (folder) => current().list(folder),
+    remove: (name) => current().remove(name),
+    keepsVersions: () => current().keepsVersions(),
+  }
+}
+
 /** Three brokers that share a bucket, and a topic with an archive. */
 export async function archiveScene(t: TestContext, config: Partial<TopicConfig> = {}, memory?: MemoryShares) {
   const bucket = new Bucket()
+  /** What a broker finds at its target instead of the bucket. */
+  const mounts = new Map<number, Bucket>()
   const overrides = { archiveUploadMs: UPLOAD_MS }
   const cluster = await TestCluster.start(t, {
-    archive: () => bucket,
+    archive: (id) => mounted(() => mounts.get(id) ?? bucket),
     config: { overrides, ...(memory && { memory }) },
   })
   bucket.clock = cluster.clock
@@ -94,6 +107,7 @@ export async function archiveScene(t: TestContext, config: Partial<TopicConfig> 
   return {
     cluster,
     bucket,
+    mounts,
     topic,
     leader,
     read,

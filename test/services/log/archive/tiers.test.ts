@@ -248,9 +248,9 @@ test('a slow reader of more partitions than the batch cache holds downloads each
 })
 
 test('a caller pays once for each download, also if the leader does it for another broker @long', async (t) => {
-  const { cluster, bucket, topic, produce, released, follower } = await archiveScene(t)
+  const { cluster, bucket, topic, produce, released, follower, leader } = await archiveScene(t)
   for (const key of 'abcd') {
-    await produce(`${key}=${CHUNK}`, `${key}=later`)
+    await produce(`${key}=${randomBytes(32 * 1024).toString('hex')}`, `${key}=later`)
     await released()
   }
   const { log } = cluster.ports(follower())
@@ -274,6 +274,8 @@ test('a caller pays once for each download, also if the leader does it for anoth
       await cluster.finish(log.resolve(topic, 0, { kind: 'time', timeMs: lastMs }, freshness, holder))
     for (const fromOffset of [from, from + 1])
       await cluster.finish(log.read({ ...readAll(topic), fromOffset, freshness, holder }))
-    assert.equal(paidBytes, bytes - PARQUET_MAGIC.length, `${bucket.blocks[index]}`)
+    // The footer is smaller than the least that a request counts as.
+    const groupBytes = bytes - PARQUET_MAGIC.length - leader().archivedBlocks.list[index]!.footerBytes
+    assert.equal(paidBytes, groupBytes + 8_192, `${bucket.blocks[index]}`)
   }
 })

@@ -2,6 +2,7 @@ import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { hasCode } from '../../../../src/base/errors.ts'
 import { ArchiveReader } from '../../../../src/services/log/archive/reader.ts'
+import { StoreRoute } from '../../../../src/services/log/archive/store-access.ts'
 import { ArchiveTarget } from '../../../../src/services/log/archive/target.ts'
 import { ARCHIVE_PAGE, Uploads, type BlockRequest } from '../../../../src/services/log/archive/uploads.ts'
 import { PARQUET_MAGIC } from '../../../../src/services/log/blocks/block.ts'
@@ -49,7 +50,7 @@ function uploading(change: (request: BlockRequest, partition: Partition) => Part
       'upload',
       (upload, { holder }) =>
         (request) =>
-          upload({ ...request, ...change(request, partitions.get(holder.group)!) }),
+          upload({ ...request, ...change(request, partitions.get(holder.caller)!) }),
     ),
   )
 }
@@ -78,7 +79,7 @@ export const ARCHIVE_MUTANTS: readonly WorkloadMutant[] = [
     symptom: /the listed file \S+ does not exist/,
     ...archived({ meanMs: 30 }),
     install: wrapping(
-      ArchiveTarget,
+      StoreRoute,
       'use',
       (use) => (requests) =>
         use((store) =>

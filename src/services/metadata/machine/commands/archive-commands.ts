@@ -12,7 +12,8 @@ const renewArchiveClaim = defineCommand({
   kind: 'renewArchiveClaim',
   fields: { generation: FIELD.whole, id: FIELD.requestId, hasRival: z.boolean() },
   apply({ generation, id, hasRival }, tables) {
-    const { claims = NO_CLAIMS } = tables.cluster
+    // A rival that still runs writes its dismissed claim again, which must then count.
+    const { dismissed: _dismissed, ...claims } = tables.cluster.claims ?? NO_CLAIMS
     // A controller with stale metadata takes newer claims for those of a rival.
     if (generation !== claims.generation) return doneWith({})
     const renewed = { ids: [...claims.ids, id].slice(-CLAIMS_KEPT), generation: generation + 1 }
@@ -39,15 +40,21 @@ const setDeletionsPaused = defineCommand({
   kind: 'setDeletionsPaused',
   effect: 'idempotent',
   needs: 'admin',
-  fields: { arePaused: z.boolean() },
-  apply({ arePaused }, tables) {
-    const { claims, areDeletionsPaused } = tables.cluster
+  fields: { arePaused: z.boolean(), dismissed: z.array(z.string()).optional() },
+  apply({ arePaused, dismissed }, tables) {
+    const { claims = dismissed && NO_CLAIMS, areDeletionsPaused } = tables.cluster
     tables.cluster = { ...tables.cluster, areDeletionsPaused: arePaused }
     if (arePaused || areDeletionsPaused !== true || claims === undefined) return doneWith({})
     const generation = claims.generation + 1
     tables.cluster = {
       ...tables.cluster,
-      claims: { ...claims, generation, resumedAt: generation, hasRival: false },
+      claims: {
+        ...claims,
+        generation,
+        resumedAt: generation,
+        hasRival: false,
+        ...(dismissed && { dismissed }),
+      },
     }
     return doneWith({})
   },

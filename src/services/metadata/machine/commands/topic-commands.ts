@@ -18,7 +18,7 @@ import { LeaderRanks } from '../../placement/leader-domains.ts'
 import { webhookKey } from '../../port/webhook.ts'
 import { doneWith, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
-import type { TopicEntry } from '../tables/topic-table.ts'
+import { archivePayerOf, type TopicEntry } from '../tables/topic-table.ts'
 import { configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
 import { defineCommand, FIELD, type ControllerView } from './definition.ts'
 import { historyId } from './term-commands.ts'
@@ -239,8 +239,14 @@ const deleteTopic = defineCommand({
     rememberAlteration(entry, tables)
     tables.topics.delete(name)
     tables.inventories.delete(name)
+    const payer = archivePayerOf(entry)
     if (topic.config.archive || entry.hadArchive === true)
-      tables.deletedArchives.put({ id: topic.id, name, partitionCount: topic.partitions.length })
+      tables.deletedArchives.put({
+        id: topic.id,
+        name,
+        partitionCount: topic.partitions.length,
+        ...(payer !== '' && { payer }),
+      })
     tables.namedLeaders.forget(topic.partitions)
     const groups = topic.partitions.map((placement) => placement.group)
     const events: MetadataEvent[] = [{ kind: 'topic-deleted', topic, groups }]

@@ -42,6 +42,8 @@ export interface DeletedArchive {
   readonly id: string
   readonly name: string
   readonly partitionCount: number
+  /** See `archivePayerOf`. Omitted for the operator. */
+  readonly payer?: string
 }
 
 export interface OperationStart {

@@ -38,6 +38,16 @@ export interface TopicEntry {
   readonly hadArchive?: true
 }
 
+/** The tenant that pays for the archives that a principal creates: itself, or the issuer of its JWT, where anyone may sign up. '' is the operator. */
+export function payerFor(principal = ''): string {
+  return /^jwt:[^/]+/.exec(principal)?.[0] ?? principal
+}
+
+/** The first principal that has created partitions of a topic pays for its archive. */
+export function archivePayerOf(entry: TopicEntry | undefined): string {
+  return payerFor(Object.keys(entry?.creators ?? {})[0])
+}
+
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
 
 /** Estimates the memory of a parsed schema: its text, and 32 bytes for each member and element. */
