@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { VERSION } from '../src/base/version.ts'
 import { fetchNode, NODE_VERSION, type Architecture } from './node-runtime.ts'
@@ -19,7 +19,6 @@ const FILES: readonly (readonly [source: string, target: string])[] = [
   ['deb/broker.yaml', 'etc/synod/broker.yaml'],
   ['deb/synod', 'usr/bin/synod'],
   ['deb/copyright', 'usr/share/doc/synod/copyright'],
-  ...SYSTEMD_UNITS.map((unit) => [unit, `usr/lib/systemd/system/${unit}`] as const),
 ]
 
 /** Builds a .deb in `out` from the npm tarball and a Node binary, and returns its path. */
@@ -28,18 +27,16 @@ export function buildDebianPackage(tarball: string, out: string, options: Debian
   const root = join(out, `deb-${architecture}`)
   const home = join(root, 'usr/lib/synod')
   fetchNode(architecture, join(home, 'node'))
-  const unneeded = [
-    '*darwin-*',
-    architecture === 'amd64' ? '*linux-arm64*' : '*linux-x64*',
-    '*musl.node',
-    ...SYSTEMD_UNITS,
-  ]
+  const unneeded = ['*darwin-*', architecture === 'amd64' ? '*linux-arm64*' : '*linux-x64*', '*musl.node']
   const excludes = unneeded.map((pattern) => `--exclude=${pattern}`)
   runProgram('tar', ['-xzf', tarball, '-C', home, '--strip-components=1', ...excludes])
   for (const [source, target] of FILES) {
     mkdirSync(dirname(join(root, target)), { recursive: true })
     cpSync(join('packaging', source), join(root, target))
   }
+  const units = join(root, 'usr/lib/systemd/system')
+  mkdirSync(units, { recursive: true })
+  for (const unit of SYSTEMD_UNITS) renameSync(join(home, unit), join(units, unit))
   // Debian sorts 1.0.0~rc.1 before 1.0.0.
   const version = VERSION.replace('-', '~')
   const sizeKib = String(parseInt(runProgram('du', ['-sk', root])))

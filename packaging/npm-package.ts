@@ -15,7 +15,19 @@ export const CHECKSUM_PLATFORMS = [
   'darwin-arm64',
 ]
 
-export const SYSTEMD_UNITS = ['synod.service', 'synod-backup.service', 'synod-backup.timer']
+export const SYSTEMD_UNITS = [
+  'synod.service',
+  'synod-backup.service',
+  'synod-backup.timer',
+  'synod-standby-source.service',
+  'synod-standby-follower.service',
+]
+
+/** A unit as it is installed, with each line `@include FILE` replaced by that file. */
+export function unitText(name: string): string {
+  const text = readFileSync(join('packaging/systemd', name), 'utf8')
+  return text.replaceAll(/^@include (.+)\n/gm, (_, part: string) => unitText(part))
+}
 
 /** Packs the bundle into a tarball in `out`, and returns its path. The other packages are made from this one. */
 export function buildNpmPackage(out: string): string {
@@ -25,7 +37,7 @@ export function buildNpmPackage(out: string): string {
   writeTestingTypes(join(folder, 'dist/synod'))
   addChecksumLibraries(join(folder, 'dist/synod/native/crc32'))
   for (const name of ['README.md', 'LICENSE']) cpSync(name, join(folder, name))
-  for (const unit of SYSTEMD_UNITS) cpSync(join('packaging', unit), join(folder, unit))
+  for (const unit of SYSTEMD_UNITS) writeFileSync(join(folder, unit), unitText(unit))
   cpSync('packaging/monitoring', join(folder, 'monitoring'), { recursive: true })
   writeFileSync(join(folder, 'LICENSES.txt'), licensesText(bundledLibraries()))
   writeFileSync(

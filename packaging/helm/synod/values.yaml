@@ -75,6 +75,27 @@ backup:
     requests: { cpu: 250m, memory: 256Mi }
     limits: { memory: 768Mi }
 
+# A Deployment that keeps a standby in a second region up to date (docs/guides/second-region.md).
+standby:
+  # 'source' runs 'synod backup create --every'. 'follower' runs 'synod backup restore --follow', and leaves out the Job of 'apply'.
+  # Without a role, there is no Deployment.
+  role: ''
+  # For the source.
+  every: 30s
+  keep: 20
+  # Such as --topics=orders for the source, or --no-archive for the follower. They also apply to --close and --promote.
+  extraArgs: []
+  # The rest is as for 'backup'. Each of the pod's two containers gets the resources.
+  target: ''
+  existingSecret: ''
+  serviceAccountName: ''
+  existingClaim: ''
+  podAnnotations: {}
+  podLabels: {}
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 768Mi }
+
 clusterSecret:
   # A Secret with the entry 'secret'. Default: the chart generates one, and keeps it.
   existingSecret: ''

@@ -11,9 +11,9 @@ import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { assertCleanStop, assertClosedAndWorking, fetchCommand } from './closed-cluster.ts'
-import { Containers } from './containers.ts'
+import { Containers, mainPidOf } from './containers.ts'
 import { variablesOf, volumeFolder, type Data, type PodSpec } from './pod.ts'
-import { outputOf, PATIENCE_MS } from './processes.ts'
+import { outputOf, PATIENCE_MS, printed } from './processes.ts'
 import { check, pythonTool } from './tools.ts'
 
 /** The parts of the rendered objects that the checks need. */
@@ -49,6 +49,7 @@ const OTHER_VALUES = [
     'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
     'backup.target=s3://bucket/log,backup.existingSecret=aws,backup.keep=7',
     'archive.target=s3://bucket/old,archive.existingSecret=keys,archive.region=eu-west-1,archive.endpoint=https://minio:9000',
+    'standby.role=follower,standby.target=s3://bucket/eu,standby.existingSecret=west,standby.extraArgs={--no-archive}',
     'kafka.enabled=true,kafka.advertised=log.example.org:9092',
     'kafka.second.enabled=true,kafka.second.service.type=LoadBalancer,kafka.second.service.loadBalancerSourceRanges[0]=10.0.0.0/8',
     'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
@@ -61,6 +62,8 @@ const BACKUP_TO_FOLDER = ['--set', 'backup.target=/backup,backup.existingClaim=b
 
 const ARCHIVE_IN_FOLDER = ['--set', 'archive.target=/archive,archive.existingClaim=shared']
 
+const STANDBY_SOURCE = ['--set', 'standby.role=source,standby.target=/the west,standby.existingClaim=west']
+
 const APPLY = ['--set-json', JSON.stringify({ apply: { file: 'topics:\n  declared:\n' } })]
 
 const helm = (...args: string[]): string => runProgram(installedProgram('helm'), args)
@@ -69,15 +72,67 @@ const render = (t: TestContext, ...values: string[]): string =>
 const resourcesOf = (t: TestContext, ...values: string[]): Resource[] =>
   parseAllDocuments(render(t, ...IMAGE, ...values)).map((document) => document.toJS() as Resource)
 
-/** Runs the pod of a Job in the network of the first broker. */
-function startJob(t: TestContext, containers: Containers, pod: PodSpec, resources: readonly Resource[]) {
-  const container = pod.containers[0]!
-  const mounts = container.volumeMounts.map(({ name, mountPath, readOnly }) => {
-    const volume = pod.volumes.find((each) => each.name === name)!
-    return { source: volumeFolder(t, volume, resources), target: mountPath, isReadOnly: readOnly === true }
-  })
-  const env = variablesOf(container, { labels: {} }, resources)
-  return containers.start({ host: '1', command: ['synod', ...container.args], env, mounts })
+/** Returns a function that runs a container of a pod in the network of the first broker, or another command in that container. */
+function podRunner(t: TestContext, containers: Containers, resources: readonly Resource[]) {
+  const claims = new Map<string, string>()
+  return (
+    pod: PodSpec,
+    container = pod.containers[0]!,
+    command = [...(container.command ?? ['synod']), ...container.args],
+  ) => {
+    const mounts = container.volumeMounts.map(({ name, mountPath, readOnly }) => {
+      const volume = pod.volumes.find((each) => each.name === name)!
+      const claim = volume.persistentVolumeClaim?.claimName
+      const source = claims.get(claim ?? '') ?? volumeFolder(t, volume, resources)
+      if (claim !== undefined) claims.set(claim, source)
+      return { source, target: mountPath, isReadOnly: readOnly === true }
+    })
+    const env = variablesOf(container, { labels: {} }, resources)
+    return containers.start({ host: '1', command, env, mounts })
+  }
+}
+
+/** Makes a planned switch with the commands of the guide. The cluster is first the source, and then, without its topics, the standby. */
+async function switchToStandby(t: TestContext, containers: Containers, installed: readonly Resource[]) {
+  const guide = readFileSync('docs/guides/second-region.md', 'utf8')
+  const [close, promote] = [
+    ...guide.matchAll(/^kubectl exec deploy\/synod-standby -c switch -- (.*?) +#/gm),
+  ].map((match) => match[1]!.split(' '))
+  const resources = [...installed]
+  const run = podRunner(t, containers, resources)
+  const upgradeTo = (role: string) => {
+    // As in an upgrade, the Secrets stay.
+    resources.unshift(
+      ...resourcesOf(t, ...STANDBY_SOURCE, '--set', `standby.role=${role}`).filter(
+        ({ metadata }) => metadata.name === 'log-standby',
+      ),
+    )
+    const pod = resources.find(({ kind }) => kind === 'Deployment')!.spec.template.spec
+    const idle = pod.containers.find((container) => Reflect.get(container, 'name') === 'switch')!
+    return { start: () => run(pod), inSwitch: (command?: string[]) => run(pod, idle, command) }
+  }
+
+  const source = upgradeTo('source')
+  const [backups, idle] = [source.start(), source.inSwitch()]
+  await printed(backups, /Created the backup/)
+  await outputOf(source.inSwitch(close))
+  for (const each of [backups, idle]) {
+    process.kill(mainPidOf(each), 'SIGTERM')
+    await outputOf(each)
+  }
+
+  const deletion = `export SYNOD_URL=https://log.shop.svc:8080
+    key=$(synod api-key create cleaner --grant admin --config /etc/synod/broker.yaml --url $SYNOD_URL)
+    SYNOD_API_KEY=$key synod topic delete orders --yes`
+  await outputOf(source.inSwitch(['sh', '-ec', deletion]))
+  const standby = upgradeTo('follower')
+  const follower = standby.start()
+  await printed(follower, /Copied the backup/)
+  const promotion = standby.inSwitch(promote)
+  await outputOf(promotion)
+  assert.match(promotion.err(), /no record is lost/)
+  assert.equal(await follower.ended, 1)
+  assert.equal(await standby.start().ended, 1, 'A restart after the promotion is refused.')
 }
 
 check('Helm accepts the packaged chart, and rejects a missing image and misspelled values', (t) => {
@@ -136,6 +191,26 @@ check('the CronJob for backups exists only with a target, and needs its credenti
     assert.ok(JSON.stringify(template).includes(text), text)
 })
 
+check('a standby needs a role and a target, shares its options with a switch, and applies no file', (t) => {
+  assert.doesNotMatch(render(t, ...IMAGE), /standby/)
+  for (const [values, problem] of [
+    ['standby.role=leader', /standby.role/],
+    ['standby.role=source', /needs standby\.target/],
+    ['standby.role=source,standby.target=s3://bucket', /standby\.existingSecret/],
+  ] as const)
+    assert.throws(() => render(t, ...IMAGE, '--set', values), problem)
+  assert.match(render(t, ...IMAGE, ...STANDBY_SOURCE, ...APPLY), /log-apply/)
+  const resources = resourcesOf(t, ...OTHER_VALUES, ...APPLY)
+  assert.doesNotMatch(JSON.stringify(resources), /log-apply/)
+  const [script, deployment] = resources.filter(({ metadata }) => metadata.name === 'log-standby')
+  const { selector, template } = deployment!.spec
+  assert.deepEqual({ ...template.metadata.labels, ...selector.matchLabels }, template.metadata.labels)
+  assert.match(template.spec.containers[0]!.args.join(' '), /log-5\S+ --no-archive --follow$/)
+  assert.match(script!.data['run']!, /log-5\S+ '--no-archive' "\$@"/)
+  for (const container of template.spec.containers)
+    assert.deepEqual(Reflect.get(container, 'envFrom'), [{ secretRef: { name: 'west' } }])
+})
+
 check('the archive gets its target, and its keys, its role or its volume', (t) => {
   assert.doesNotMatch(render(t, ...IMAGE), /archive|AWS_/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'archive.target=/archive'), /archive\.existingClaim/)
@@ -176,13 +251,13 @@ check('the rendered objects match the schemas of Kubernetes', (t) => {
     const { status, stdout } = spawnSync(pythonTool('kubernetes-validate'), args, { encoding: 'utf8' })
     return { status, stdout }
   }
-  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER, ...ARCHIVE_IN_FOLDER, ...APPLY)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
+  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER, ...ARCHIVE_IN_FOLDER, ...APPLY, ...STANDBY_SOURCE)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
   assert.deepEqual(validate(objects), { status: 0, stdout: '' })
   assert.notEqual(validate(objects.replace('podManagementPolicy', 'podPolicy')).status, 0)
 })
 
 check(
-  "the chart's pods form a closed cluster, the command in its notes prints the first key, and its Jobs take a backup and apply a file",
+  "the chart's pods form a closed cluster, the command in its notes prints the first key, its Jobs take a backup and apply a file, and a standby is promoted",
   async (t) => {
     const resources = resourcesOf(t, ...BACKUP_TO_FOLDER, ...ARCHIVE_IN_FOLDER, ...APPLY)
     const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet')!
@@ -234,13 +309,12 @@ check(
     await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
       run('1', firstKey),
     )
+    const startJob = podRunner(t, containers, resources)
     const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
-    assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 API key/)
+    assert.match(await outputOf(startJob(job)), /1 topic, 1 record, 1 API key/)
+    await switchToStandby(t, containers, resources)
     const apply = resources.findLast((each) => each.kind === 'Job' && each.metadata.name === 'log-apply')!
-    assert.match(
-      await outputOf(startJob(t, containers, apply.spec.template.spec, resources)),
-      /\+ topic declared/,
-    )
+    assert.match(await outputOf(startJob(apply.spec.template.spec)), /\+ topic declared/)
     await assertCleanStop(pods)
   },
 )

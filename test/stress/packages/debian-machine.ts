@@ -24,7 +24,7 @@ export async function freshDebian(t: TestContext): Promise<string> {
   if (!existsSync(cached)) {
     const unfinished = `${cached}.new`
     rmSync(unfinished, { recursive: true, force: true })
-    const options = ['--variant=minbase', '--include=systemd,libatomic1,curl']
+    const options = ['--variant=minbase', '--include=systemd,dbus,libatomic1,curl']
     // In its own mount namespace, an interrupted debootstrap leaves no mounts behind.
     await outputOf(
       start(t, ['unshare', '--mount', installedProgram('debootstrap'), ...options, 'bookworm', unfinished]),

@@ -4,7 +4,7 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
-import { SYSTEMD_UNITS } from '../../../packaging/npm-package.ts'
+import { SYSTEMD_UNITS, unitText } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -69,7 +69,7 @@ check('systemd accepts the units and rates the services as well protected', (t) 
   const folder = tempDir(t)
   const units = SYSTEMD_UNITS.map((name) => {
     // systemd also checks that the command exists.
-    const text = readFileSync(join('packaging', name), 'utf8').replace('ExecStart=synod ', 'ExecStart=true ')
+    const text = unitText(name).replace('ExecStart=synod ', 'ExecStart=true ')
     writeFileSync(join(folder, name), text)
     return join(folder, name)
   })

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { cpSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
@@ -57,7 +57,12 @@ check(
       await shell('systemctl start synod-backup && systemctl start synod-backup')
       assert.match(await shell('synod backup verify /var/lib/synod-backup --all'), /^\S+ is intact.*\n$/)
 
+      await switchToStandby(shell)
+      assert.match(await soon(`${curl}/partitions/0/records/0`), /hello/)
+      await shell(`${curl}/records -d again`)
+
       await shell('apt-get purge --yes synod')
+      assert.equal(await shell("find /etc -name '*standby*' ! -type d"), '')
       assert.equal(await property('ActiveState'), 'inactive')
       await shell(
         'test -f /var/lib/synod/store.json && test ! -e /etc/synod/secret && test ! -e /usr/lib/synod',
@@ -67,3 +72,42 @@ check(
     }
   },
 )
+
+/** Makes a planned switch with the commands of the guide. The machine is first the source, and then, without its data, the standby. */
+async function switchToStandby(shell: (script: string) => Promise<string>): Promise<void> {
+  const guide = readFileSync('docs/guides/second-region.md', 'utf8')
+  const [, definition, close, promote] = /^(switch\(\) \{[^]*?^\})\n(.*)\n(.*)/m.exec(guide)!
+  const [source, follower] = ['synod-standby-source', 'synod-standby-follower']
+  const prints = (script: string, pattern: RegExp) =>
+    within(PATIENCE_MS, async () => assert.match(await shell(script), pattern))
+  // A service that is going to restart is 'activating'.
+  const staysDown = (unit: string, code: number) =>
+    prints(`systemctl status ${unit} || true`, new RegExp(`Active: failed[^]*Main PID: .*status=${code}\\b`))
+  const configure = (options: string) =>
+    shell(
+      `printf 'STANDBY_TARGET=/srv/standby\\nSTANDBY_OPTIONS=${options}\\n' | install -m 600 /dev/stdin /etc/synod/standby.env`,
+    )
+
+  await shell(`systemctl start ${follower}`)
+  await staysDown(follower, 64)
+
+  // The folder is still read-only for the service, which keeps trying.
+  await configure('--url 127.0.0.1:8081,127.0.0.1:8080')
+  await shell(`install -d /srv/standby; systemctl enable --now ${source}`)
+  await prints(`systemctl status ${source} || true`, /auto-restart[^]*status=73/)
+  await shell(`mkdir /etc/systemd/system/${source}.service.d
+    printf '[Service]\\nReadWritePaths=/srv/standby\\n' > /etc/systemd/system/${source}.service.d/override.conf
+    systemctl daemon-reload
+    chown synod /srv/standby`)
+  await prints(`journalctl --unit ${source}`, /Created the backup/)
+  assert.match(await shell(`${definition}\nexec 2>&1\n${close}`), /The topics are closed/)
+  assert.match(await shell(`systemctl stop ${source}; systemctl show -p Result ${source}`), /success/)
+
+  await shell(`systemctl stop synod; rm -r /var/lib/synod; systemctl start synod`)
+  await configure('--no-archive --json')
+  await shell(`systemctl enable --now ${follower}`)
+  await prints(`journalctl --unit ${follower}`, /"topicCount": ?1/)
+  assert.match(await shell(`${definition}\n${promote}`), /"isDryRun": ?false/)
+  await shell(`systemctl start ${source}`)
+  for (const unit of [source, follower]) await staysDown(unit, 1)
+}

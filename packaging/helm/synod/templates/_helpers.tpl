@@ -32,6 +32,14 @@ imagePullPolicy: {{ $image.pullPolicy }}
 securityContext: {{ toJson .Values.securityContext }}
 {{- end }}
 
+{{/* The options with which a command reaches any broker, as an administrator. */}}
+{{- define "synod.clusterArgs" -}}
+- --config=/etc/synod/broker.yaml
+{{- range untilStep 1 (int (add1 .Values.replicas)) 1 }}
+- --url=https://{{ $.Release.Name }}-{{ . }}.{{ include "synod.domain" $ }}:8080
+{{- end }}
+{{- end }}
+
 {{/* The volume for /etc/synod. It takes the chart's context, and the entries of the TLS Secret to include. */}}
 {{- define "synod.settingsVolume" -}}
 {{- $ := first . -}}

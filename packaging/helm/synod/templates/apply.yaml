@@ -1,4 +1,5 @@
-{{- if .Values.apply.file }}
+{{- /* A standby may have no topics of its own. */}}
+{{- if and .Values.apply.file (ne .Values.standby.role "follower") }}
 {{- $name := printf "%s-apply" .Release.Name }}
 apiVersion: v1
 kind: ConfigMap
@@ -42,13 +43,10 @@ spec:
           args:
             - apply
             - --file=/etc/synod-apply/synod.yaml
-            - --config=/etc/synod/broker.yaml
             # Many can read the log of a pod.
             - --no-show-secrets
             - --retry-for=300s
-            {{- range untilStep 1 (int (add1 .Values.replicas)) 1 }}
-            - --url=https://{{ $.Release.Name }}-{{ . }}.{{ include "synod.domain" $ }}:8080
-            {{- end }}
+            {{- include "synod.clusterArgs" . | nindent 12 }}
             {{- range .Values.apply.extraArgs }}
             - {{ quote . }}
             {{- end }}
