@@ -1,4 +1,5 @@
 // All that the S3 store takes from Amazon's SDK and the libraries for proxies. They are large, so this module is loaded at the first request.
+import { Agent } from 'node:https'
 import { getProfileName, loadSharedConfigFiles } from '@smithy/core/config'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { getProxyForUrl } from 'proxy-from-env'
@@ -25,4 +26,20 @@ export function proxyAgentFor(url: string): HttpsProxyAgent<string> | undefined 
   if (/^https?:/.test(proxy) && URL.canParse(proxy)) return new HttpsProxyAgent(proxy, { keepAlive: true })
   // The message leaves the value out, because it may have a password.
   throw new StoreError('usage', 'HTTPS_PROXY must be a URL such as http://proxy.example.org:3128.')
+}
+
+/**
+ * The agent for STS, where the role of a pod gets its credentials. Other credentials need no STS, so an unusable proxy fails only a
+ * connection. Without an agent, that connection would bypass the proxy.
+ */
+export function stsAgentFor(region: string): Agent | HttpsProxyAgent<string> | undefined {
+  try {
+    return proxyAgentFor(`https://sts.${region}.amazonaws.com`)
+  } catch (error) {
+    const failing = new Agent()
+    failing.createConnection = () => {
+      throw error
+    }
+    return failing
+  }
 }

@@ -116,8 +116,7 @@ export class S3Store implements ObjectStore {
     if (!/^[\w-]+$/.test(region) && endpoint === undefined)
       throw new StoreError('usage', `'${oneLine(region)}' is not a region.`, { hint: REGION_HINT })
     const bucketUrl = bucketUrlOf(this.#bucket, region, endpoint)
-    // The role of a pod gets its credentials from STS, which is behind the proxy too.
-    const httpsAgent = sdk.proxyAgentFor(`https://sts.${region}.amazonaws.com`)
+    const httpsAgent = sdk.stsAgentFor(region)
     // Concurrent first requests share one provider.
     return (this.#access ??= {
       region,
@@ -132,6 +131,7 @@ export class S3Store implements ObjectStore {
   #failWithoutCredentials(
     cause: Error & { syscall?: string; $metadata?: { httpStatusCode?: number } },
   ): never {
+    if (cause instanceof StoreError) throw cause
     const isOutage =
       cause.name === 'TimeoutError' ||
       (cause.$metadata?.httpStatusCode ?? 0) >= 500 ||

@@ -44,4 +44,15 @@ test('S3 is reached through HTTPS_PROXY, unless NO_PROXY has its host', async (t
   assert.match(await list(), /holds no backup/)
   assert.deepEqual([...tunnels], [`localhost:${port} Basic ${btoa('ada:hush')}`])
   assert.match(await list({ HTTPS_PROXY: 'socks5://ada:hush@proxy' }), /^synod: HTTPS_PROXY must be a URL/)
+
+  // If the bucket needs no proxy, an unusable one matters only to a role that asks STS.
+  const direct = { HTTPS_PROXY: 'socks5://proxy', NO_PROXY: 'localhost' }
+  assert.match(await list(direct), /holds no backup/)
+  const role = {
+    AWS_ACCESS_KEY_ID: '',
+    AWS_WEB_IDENTITY_TOKEN_FILE: caFile,
+    AWS_ROLE_ARN: 'arn:aws:iam::1:role/saver',
+    AWS_ENDPOINT_URL_STS: 'https://sts.invalid',
+  }
+  assert.match(await list({ ...direct, ...role }), /^synod: HTTPS_PROXY must be a URL/)
 })
