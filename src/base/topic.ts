@@ -6,6 +6,7 @@ import type { ConfigProblem } from './settings.ts'
 import { hasKeyIndex, topicSettings, type TopicConfig } from './topic-settings.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
+export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 
 export const TOPIC_NAME = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$/
 export const TOPIC_NAME_HINT =

@@ -23,6 +23,7 @@ import {
   existingSchedules,
   existingTopics,
   isExpired,
+  isPrintable,
   READS_AT_ONCE,
   sectionOf,
   TOPIC_DEFAULTS,
@@ -32,7 +33,6 @@ import {
 } from './state.ts'
 import { escapeVariables } from './file.ts'
 
-const DEPTH_MAX = 100
 const HEAD = ` yaml-language-server: $schema=synod.schema.json
  For that file: synod apply --schema > synod.schema.json`
 
@@ -93,13 +93,6 @@ function withEscapes(text: string): string {
   )
 }
 
-/** Whether a file can hold the value. JSON has no exact form for 1e999 and -0, and the parser of YAML recurses. */
-function isPrintable(value: unknown, depth = 0): boolean {
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
-  if (typeof value !== 'object' || value === null) return true
-  return depth < DEPTH_MAX && Object.values(value).every((each) => isPrintable(each, depth + 1))
-}
-
 /**
  * The variable for a header's value. Tenants choose all parts of its name, so the hash keeps them from naming the variable of another
  * webhook, or from getting its value at another URL.
@@ -138,7 +131,7 @@ async function topicEntry(
     ]
   })
   const schedules = [...(await existingSchedules(cluster, topic.name))].flatMap((entry) =>
-    isPrintable(entry)
+    isPrintable(entry[1])
       ? [entry]
       : omit(`schedule ${entry[0]}`, 'Its value is nested too deeply, or has a number that would change.'),
   )

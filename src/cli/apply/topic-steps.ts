@@ -1,11 +1,13 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
+import { plural } from '../../base/display/words.ts'
 import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
   minInSyncProblem,
+  PARTITIONS_PER_CLUSTER_MAX,
   REPLICATION_FACTOR_DEFAULT,
 } from '../../base/topic.ts'
 import { permits } from '../../services/access/requirements.ts'
@@ -17,7 +19,7 @@ import type { EntryPath } from './file.ts'
 import type { DeclaredTopic, Section } from './schema.ts'
 import { allGroupsOf, allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
 import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
-import { type FutureTopic, withCheckedSchema } from './topic-schema.ts'
+import { futureTopic, type FutureTopic, withCheckedSchema } from './future-topic.ts'
 import { groupSteps, scheduleSteps, webhookSteps, type TopicPlanning } from './work-steps.ts'
 import { webhookGroup } from '../../services/groups/port/name.ts'
 
@@ -46,6 +48,7 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
     return { topic, path, declared, before, ...topicChange(planning, topic, declared, before) }
   })
   const futures = new Map(checked.map(({ topic, future }) => [topic, future]))
+  checkPartitionTotal(planning, [...futures.values()], [...existing.values()])
   const takesDeadLetters = (name: string) => {
     const now = isFitForDeadLetters(existing.get(name))
     // A topic whose own entry has a fault causes no second one.
@@ -111,7 +114,35 @@ function topicChange(
     (each) => isDropped(each) && !KEPT.includes(each),
   )
   const partitionCount = declared.partitions ?? before?.partitionCount ?? 1
-  return { settings, future: { config: { ...actual, ...settings.config } as TopicConfig, partitionCount } }
+  return {
+    settings,
+    future: futureTopic(
+      { ...actual, ...settings.config } as TopicConfig,
+      partitionCount,
+      before?.partitionCount,
+    ),
+  }
+}
+
+/** A broker checks each topic by itself. Pruned topics make no room, because deletions come last. */
+function checkPartitionTotal(
+  { caller, file }: Planning,
+  futures: readonly FutureTopic[],
+  visible: readonly Schemas['TopicSummary'][],
+): void {
+  const added = futures.reduce((sum, { addedCount }) => sum + addedCount, 0)
+  const room = visible.reduce((left, { partitionCount }) => left - partitionCount, PARTITIONS_PER_CLUSTER_MAX)
+  const { partitions: allowed = Infinity } = caller.remaining
+  if (added <= Math.min(room, allowed)) return
+  const limit =
+    allowed < room
+      ? `${caller.name} may create only ${allowed} more`
+      : `the cluster has room for at most ${room}`
+  file.fault(
+    ['topics'],
+    `The file adds ${plural(added, 'partition')}, but ${limit}.`,
+    'Declare fewer, or delete topics first.',
+  )
 }
 
 function isFitForDeadLetters(topic: FutureTopic | Schemas['TopicSummary'] | undefined): boolean | undefined {

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { Schemas } from 'synod-client/api'
 import { stringifyJson } from 'synod-client/internal/exact-json'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import { permits } from '../../services/access/requirements.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import {
@@ -21,6 +22,7 @@ import type { DeclaredSchedule, DeclaredTopic } from './schema.ts'
 import {
   existingGroups,
   existingSchedules,
+  isPrintable,
   parseExactJson,
   sectionOf,
   WEBHOOK_DEFAULTS,
@@ -36,7 +38,7 @@ import {
   type PlannedStep,
   type Planning,
 } from './step.ts'
-import { checkScheduledRecord, type FutureTopic } from './topic-schema.ts'
+import { checkScheduledRecord, checkStart, type FutureTopic } from './future-topic.ts'
 
 export interface TopicPlanning extends Planning {
   readonly topic: string
@@ -114,11 +116,13 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
 function groupChange(
   planning: TopicPlanning,
   { path, isDropped }: { path: EntryPath; isDropped: (setting: string) => boolean },
-  spec: ExistingGroup,
+  spec: ExistingGroup & { readonly from?: string | undefined },
   before: ExistingGroup | undefined,
   defaults: GroupConfig,
 ) {
   const { file, topic } = planning
+  if (before === undefined && spec.from !== undefined)
+    checkStart(planning, spec.from, [...path, 'from'], planning.future)
   const selected = file.attempt([...path, 'selection'], () => ({
     selection: parseSelection(spec.selection ?? {}),
   }))
@@ -296,7 +300,7 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
     ]
   })
   if (isPruned(planning, declared.schedules))
-    for (const name of prunedNames(planning, 'schedule', await existingSchedules(cluster, topic)))
+    for (const name of await prunedSchedules(planning))
       steps.push({
         action: 'delete',
         kind: 'schedule',
@@ -308,6 +312,19 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
       })
   if (steps.length > 0) hasRight(planning, section, 'produce', { topic })
   return steps
+}
+
+/** A printed file omits a schedule that it cannot hold, so its absence does not mean that the user has removed it. */
+async function prunedSchedules(planning: TopicPlanning): Promise<string[]> {
+  const { cluster, topic, notes } = planning
+  const existing = await existingSchedules(cluster, topic)
+  return prunedNames(planning, 'schedule', existing).filter((name) => {
+    if (isPrintable(existing.get(name))) return true
+    notes.push(
+      sh`--prune keeps a schedule that --print omits. To delete it: synod schedule cancel ${topic} ${name}`,
+    )
+    return false
+  })
 }
 
 /** A schedule as a broker shows it after storing it. The broker decodes base64 that is UTF-8, and chooses a value's form by its content type. */

@@ -4,9 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 
+import { webhookGroup } from '../../../src/services/groups/port/name.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { Random } from '../../support/random.ts'
 import { tempDir } from '../../support/temp-dir.ts'
+import { startFaultyProxy } from '../faulty-proxy.ts'
 import { runHere } from '../run-command.ts'
 
 async function openScene(t: TestContext) {
@@ -45,14 +47,14 @@ async function openScene(t: TestContext) {
     const steps = JSON.parse(out).steps as Record<string, string>[]
     return steps.map(({ action, kind, name }) => `${action} ${kind} ${name}`)
   }
-  return { env, send, must, newKey, run, apply, stepsOf }
+  return { url, env, send, must, newKey, run, apply, stepsOf }
 }
 
 const PRUNE = ['--prune', '--yes']
 const RECEIVER = 'http://127.0.0.1:9/'
 
 test('a file resets and prunes only what it has declared before', async (t) => {
-  const { send, must, newKey, apply, stepsOf } = await openScene(t)
+  const { url, env, send, must, newKey, run, apply, stepsOf } = await openScene(t)
 
   await t.test('an unchanged file keeps what an operator has added', async () => {
     const text = `
@@ -131,6 +133,34 @@ apiKeys:
       assert.deepEqual([code, /no room to remember the entries for own/.test(err)], [0, true])
       // The inventory of this topic is on the second page.
       assert.deepEqual(await stepsOf('topics: {}', PRUNE, 'c.yaml'), ['delete topic zulu'])
+    },
+  )
+
+  await t.test('a schedule that --print omits is not pruned', async () => {
+    const schedule = "{ cron: '@yearly', value: 1 }"
+    await stepsOf(`topics: { orders: { schedules: { odd: ${schedule}, plain: ${schedule} } } }`, [], 'd.yaml')
+    await must('PUT', 'topics/orders/schedules/odd', '{"cron":"@yearly","value":1e999}')
+    assert.match((await run('--print')).err, /omits the schedule odd/)
+    const { err } = await apply('topics: { orders: { schedules: {} } }', PRUNE, 'd.yaml')
+    assert.equal((await send('GET', 'topics/orders/schedules/plain')).status, 404)
+    await must('GET', 'topics/orders/schedules/odd')
+    const suggested = /To delete it: synod (.*)/.exec(err)![1]!.split(' ')
+    assert.equal((await runHere([...suggested, '--url', url], env)).code, 0)
+  })
+
+  await t.test(
+    '--print omits a webhook whose group is deleted, and fails if that is only unreachable',
+    async () => {
+      await must('DELETE', `topics/orders/groups/${webhookGroup('other')}`)
+      const printed = await run('--print')
+      assert.deepEqual([printed.code, /omits the webhook other/.test(printed.err)], [0, true])
+      // A broker's two responses differ only in the verdict.
+      const body = JSON.stringify(await must('GET', 'webhooks')).replace('"blocked"', '"unknown"')
+      const proxy = await startFaultyProxy(t, url)
+      proxy.fault = ({ path }) => (path.startsWith('/v1/webhooks') ? { status: 200, body } : undefined)
+      const { code, out, err } = await runHere(['apply', '--print', '--url', proxy.url], env)
+      assert.deepEqual([code, out], [75, ''])
+      assert.match(err, /settings of the webhook other of orders are unknown/)
     },
   )
 

@@ -224,13 +224,45 @@ issuers:
     await api.get('/v1/topics/fresher').expect(404)
   })
 
+  await t.test('so do impossible starts, and partitions that exceed a limit only together', async () => {
+    const starts = `topics:
+  fresher:
+    partitions: 2
+    groups:
+      fine: { from: 1@0 }
+      typo: { from: newest }
+      ahead: { from: 1@5 }
+      foreign: { from: 'cursor:abc' }
+    webhooks:
+      third: { url: 'https://a.invalid', from: 2@0 }`
+    assert.deepEqual(
+      (await faultsOf(starts)).map((fault) => parseInt(fault!)),
+      [6, 7, 8, 10],
+    )
+
+    const key = { name: 'small', grants: ['manage:*'], limits: { partitions: 3 } }
+    const { id, secret } = (await api.post('/v1/api-keys').send(key).expect(201)).body
+    const text = 'topics: { fresher: { partitions: 2 }, fresh: { partitions: 3 } }'
+    assert.deepEqual(await faultsOf(text, { SYNOD_API_KEY: secret }), [
+      '1:1: The file adds 4 partitions, but small may create only 3 more.',
+    ])
+    assert.equal((await apply(text.replace('3', '2'), '--dry-run', { SYNOD_API_KEY: secret })).code, 0)
+    await api.delete(`/v1/api-keys/${id}`)
+    const large = Array.from({ length: 20 }, (_, index) => `t${index}: { partitions: 1000 }`)
+    assert.match(
+      (await apply(`topics: { ${large.join()} }`, '--dry-run')).err,
+      /the cluster has room for at most/,
+    )
+    await api.get('/v1/topics/fresher').expect(404)
+  })
+
   await t.test(
     'a step that fails nevertheless has its place, and the steps before it are reported',
     async () => {
-      const text = 'topics:\n  late:\n    groups:\n      ahead: { from: "99" }'
+      const text = 'topics:\n  late:\n  fresh:\n    groups:\n      ahead: { from: "99" }'
       const { code, out, err } = await apply(text, '--json')
       assert.deepEqual([code, JSON.parse(out).applied, JSON.parse(out).steps.length], [1, false, 1])
-      assert.match(err, /synod.yaml:4:7: Could not create group late\/ahead/)
+      assert.match(err, /synod.yaml:5:7: Could not create group fresh\/ahead/)
       assert.deepEqual(await titlesOf('topics:\n  late:'), [])
     },
   )

@@ -15,7 +15,7 @@ import {
   type PartitionPage,
   type TopicPage,
 } from '../../service/read/page.ts'
-import { isCursor } from '../../service/read/start-position.ts'
+import { isCursor } from '../../../services/log/port/plain-from.ts'
 import { findTarget } from '../../service/read/start.ts'
 import { readTopicPage } from '../../service/read/topic-page.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'

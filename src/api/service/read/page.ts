@@ -18,7 +18,7 @@ import { confirmRead, cursorAt, withLatestTerms } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
-import type { StartPlan } from './start-position.ts'
+import type { StartPlan } from '../../../services/log/port/plain-from.ts'
 import { resolveEnds, type FreshnessOf, type ReadTarget } from './start.ts'
 
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }

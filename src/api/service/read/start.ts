@@ -13,7 +13,8 @@ import type { Ends } from './end.ts'
 import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { cursorIn, fromCursor, isCursor, parseFrom, parseUntil, type StartPlan } from './start-position.ts'
+import { isCursor, type StartPlan } from '../../../services/log/port/plain-from.ts'
+import { cursorIn, fromCursor, parseFrom, parseUntil } from './start-position.ts'
 
 /** How long to retry resolving a start position: as long as a write waits for a leader. The client can then try another broker. */
 const RETRY_FOR_MS = 1_500

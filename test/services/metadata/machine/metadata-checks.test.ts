@@ -3,10 +3,9 @@ import { test } from 'node:test'
 import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { GROUP_ID_MAX, topicId } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../../../src/base/topic.ts'
+import { PARTITIONS_PER_CLUSTER_MAX, PARTITIONS_PER_TOPIC_MAX } from '../../../../src/base/topic.ts'
 import {
   groupCountProblem,
-  PARTITIONS_PER_CLUSTER_MAX,
   placementProblem,
   topicDifferences,
 } from '../../../../src/services/metadata/machine/commands/topic-checks.ts'

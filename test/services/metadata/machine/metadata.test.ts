@@ -8,9 +8,13 @@ import {
   type BrokerId,
 } from '../../../../src/base/ids.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
-import { PARTITIONS_PER_TOPIC_MAX, type BrokerInfo, type Topic } from '../../../../src/base/topic.ts'
+import {
+  PARTITIONS_PER_CLUSTER_MAX,
+  PARTITIONS_PER_TOPIC_MAX,
+  type BrokerInfo,
+  type Topic,
+} from '../../../../src/base/topic.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
-import { PARTITIONS_PER_CLUSTER_MAX } from '../../../../src/services/metadata/machine/commands/topic-checks.ts'
 import { type CommandOf, type MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import type { MetadataApplied } from '../../../../src/services/metadata/machine/outcomes.ts'

@@ -7,14 +7,18 @@ import {
   topicSettings,
   type TopicConfig,
 } from '../../../../base/topic-settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX, replicationFactorOf, type Topic } from '../../../../base/topic.ts'
+import {
+  PARTITIONS_PER_CLUSTER_MAX,
+  PARTITIONS_PER_TOPIC_MAX,
+  replicationFactorOf,
+  type Topic,
+} from '../../../../base/topic.ts'
 import type { CommandProblem } from '../outcomes.ts'
 import type { MemberTable } from '../tables/member-table.ts'
 import type { Tables } from '../tables/tables.ts'
 import { schemaBytes } from '../tables/topic-table.ts'
 import { changeProblem, configProblem } from '../topic-config.ts'
 
-export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 /** Every broker holds the schemas of all topics in memory. */
 const SCHEMA_BYTES_PER_CLUSTER_MAX = 16 * 1024 * 1024
 

@@ -1,9 +1,10 @@
-// Checks the JSON Schema of a topic and its schedules' records as a broker would, so that a bad one is found before the first change.
+// Checks what depends on a topic's state after the run, which no broker knows yet: its schema, its schedules and the starts of its groups.
 import { dirname, resolve } from 'node:path'
 import { stringifyJson } from 'synod-client/internal/exact-json'
+import { isCursor, parsePlainFrom } from '../../services/log/port/plain-from.ts'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { messageOf } from '../../base/errors.ts'
-import { mismatchText, verdictOn } from '../../base/json-schema/mismatch.ts'
+import { mismatchText, verdictOn, type Validator } from '../../base/json-schema/mismatch.ts'
 import { compileNewSchema } from '../../base/json-schema/validator.ts'
 import { isJsonObject, isJsonType } from '../../base/json.ts'
 import type { JsonObject } from '../../base/settings.ts'
@@ -18,6 +19,38 @@ import type { Planning } from './step.ts'
 export interface FutureTopic {
   readonly config: TopicConfig
   readonly partitionCount: number
+  /** How many of the partitions the run creates. */
+  readonly addedCount: number
+  /** Undefined without a valid schema. */
+  readonly validator: () => Validator | undefined
+}
+
+export function futureTopic(config: TopicConfig, partitionCount: number, countBefore = 0): FutureTopic {
+  let compiled: { readonly validator?: Validator } | undefined
+  const validator = () =>
+    (compiled ??= config.schema === null ? {} : compileNewSchema(config.schema, () => {})).validator
+  return { config, partitionCount, addedCount: Math.max(0, partitionCount - countBefore), validator }
+}
+
+/** Adds a fault if a new group cannot start at `from`. Only a broker can check a cursor, or an offset in a partition that exists. */
+export function checkStart({ file }: Planning, from: string, at: EntryPath, future: FutureTopic): void {
+  const { partitionCount, addedCount } = future
+  if (isCursor(from)) {
+    if (addedCount === partitionCount)
+      file.fault(at, 'The topic is new, so no cursor belongs to it.', 'Leave from out.')
+    return
+  }
+  const partitions = Array.from({ length: partitionCount }, (_, index) => index)
+  const plan = file.attempt(at, () =>
+    parsePlainFrom(from, { partitions, fallback: 'earliest', nowMs: Date.now() }),
+  )
+  for (const [partition, start] of plan ?? [])
+    if (partition >= partitionCount - addedCount && start.kind === 'offset' && start.offset > 0)
+      file.fault(
+        at,
+        `Partition ${partition} is new, so it has no offset ${start.offset}.`,
+        'Use 0, or leave from out.',
+      )
 }
 
 /** Returns the entry with its schema as a broker stores it: read from its file, if it names one, and without bigints. */
@@ -79,7 +112,7 @@ export function checkScheduledRecord(
       'The value is too large for the topic.',
       'Shorten it, or raise maxRecordBytes.',
     )
-  const { validator } = config.schema === null ? {} : compileNewSchema(config.schema, () => {})
+  const validator = topic.validator()
   const mismatch = validator && verdictOn(record, validator).mismatch
   if (mismatch !== undefined)
     file.fault(
