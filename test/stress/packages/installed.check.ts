@@ -108,6 +108,7 @@ async function switchToStandby(shell: (script: string) => Promise<string>): Prom
   await shell(`systemctl enable --now ${follower}`)
   await prints(`journalctl --unit ${follower}`, /"topicCount": ?1/)
   assert.match(await shell(`${definition}\n${promote}`), /"isDryRun": ?false/)
+  await configure('')
   await shell(`systemctl start ${source}`)
   for (const unit of [source, follower]) await staysDown(unit, 1)
 }
