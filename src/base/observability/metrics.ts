@@ -41,6 +41,8 @@ export function createMetrics({ withProcess }: { readonly withProcess: boolean }
       const collect = async () => {
         const samples = await read()
         family.reset()
+        // prom-client resets a metric without labels to 0, which would pass for a measured value.
+        if (labelNames.length === 0) family.remove({})
         for (const [labels, value] of samples) family.labels(...labels).inc(value)
       }
       const isCounter = name.endsWith('_total')

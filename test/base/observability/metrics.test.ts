@@ -14,6 +14,14 @@ describe('createMetrics', () => {
     assert.match(metrics.contentType, /^text\/plain/)
   })
 
+  test('a family without labels has a series only while it has a sample', async () => {
+    const metrics = createMetrics({ withProcess: false })
+    const ages = [7]
+    metrics.labelled('age_seconds', 'Age.', [], async () => ages.splice(0).map((age) => [[], age]))
+    assert.match(await metrics.render(), /^synod_age_seconds 7$/m)
+    assert.match(await metrics.render(), /# TYPE synod_age_seconds gauge\s*$/)
+  })
+
   test('renders a histogram exactly as prom-client renders its own', async () => {
     const buckets = [0.00002, 0.1, 1]
     const metrics = createMetrics({ withProcess: false })
