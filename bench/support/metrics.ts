@@ -1,7 +1,7 @@
 import type { DevBroker } from '../../test/support/dev-cluster.ts'
 
 /** Reads one value from `/metrics`. NaN if it is missing. */
-async function metric({ url }: Pick<DevBroker, 'url'>, name: string): Promise<number> {
+export async function metric({ url }: Pick<DevBroker, 'url'>, name: string): Promise<number> {
   const text = await (await fetch(`${url}/metrics`)).text()
   return Number(new RegExp(`^${name} (.+)$`, 'm').exec(text)?.[1] ?? NaN)
 }

@@ -34,13 +34,13 @@ export async function textsOf(site: Site, topic: string): Promise<string[]> {
   return lines.map((line) => (JSON.parse(line) as { text: string }).text).toSorted()
 }
 
-export async function createQueue({ api }: Site, topic: string, config = {}): Promise<void> {
+export async function createQueue({ api }: Pick<Site, 'api'>, topic: string, config = {}): Promise<void> {
   const body = { mode: 'queue', from: 'earliest', config } as const
   await api.PUT(GROUP, { params: { path: { topic, group: 'workers' } }, body })
 }
 
 /** Leases the next records of the topic's queue. */
-export async function take({ api }: Site, topic: string, limit = 1_000) {
+export async function take({ api }: Pick<Site, 'api'>, topic: string, limit = 1_000) {
   const path = { topic, group: 'workers' }
   const { delivery, records } = await dataOf(
     api.POST(`${GROUP}/fetch`, { params: { path, query: { limit, wait: '0s' } } }),

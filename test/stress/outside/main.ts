@@ -16,6 +16,7 @@ import { checkWithRuntimes } from './runtimes/check.ts'
 import { checkWithS3 } from './s3/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
 import { SHIPPER_CHECKS } from './shippers/checks.ts'
+import { checkStandby } from './standby/check.ts'
 import { checkTls } from './tls/check.ts'
 
 const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
@@ -29,6 +30,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   's3-backup': checkWithS3,
   's3-archive': () => checkArchive(SMALL_SIZE),
   's3-faults': checkArchiveFaults,
+  's3-standby': checkStandby,
   archive: () => checkArchive(FULL_SIZE),
   tls: checkTls,
   jws: checkWithJwsVectors,
