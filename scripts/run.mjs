@@ -130,6 +130,7 @@ const PROGRAMS = {
       'bench/throughput/soak',
       'an hour of mixed load: whether rate, p99, memory and descriptors stay flat',
     ],
+    standby: ['bench/standby/main', 'what frequent backups cost the source, and the time of a promotion'],
     subscribers: [
       'bench/readers/subscribers',
       '10,000 WebSocket subscribers on one broker, of which a tenth do not read',

@@ -49,7 +49,8 @@ export class Bucket {
     if (request.method !== 'GET') return send(200)
     const file = this.#files.get(name)
     if (file === undefined) return send(404, '<Code>NoSuchKey</Code>')
-    const [first, last] = request.headers.range!.match(/\d+/g)!.map(Number)
+    if (request.headers.range === undefined) return send(200, file)
+    const [first, last] = request.headers.range.match(/\d+/g)!.map(Number)
     send(206, file.subarray(first, last! + 1), { 'content-range': `bytes ${first}-${last}/${file.length}` })
   }
 
