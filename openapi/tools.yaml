@@ -1111,6 +1111,62 @@ components:
         - nextOffset
         - recordCount
         - isCut
+    ClusterRole:
+      type: object
+      properties:
+        revision:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows with each change. A change that gives another one than the present fails.
+          format: int64
+        standby:
+          $ref: "#/components/schemas/Standby"
+        closedTopics:
+          type: array
+          items:
+            type: string
+            pattern: ^[\w.-]{0,249}\*?$
+          maxItems: 100
+          description: "During a planned switch: the patterns of the topics that take no records, whatever their settings say."
+      additionalProperties: false
+    Standby:
+      type: object
+      properties:
+        series:
+          type: string
+          pattern: ^[\da-f-]{1,32}$
+          description: Names the source, and the topics of its backups.
+        backup:
+          type: string
+          pattern: ^[\da-f-]{1,32}$
+          description: The newest backup that a follower has begun to copy.
+        copiedMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: When the newest backup that it has copied was taken, in epoch milliseconds, or 0.
+          format: int64
+        outdatedCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The topics of that backup that wait to be copied again.
+          format: int64
+        follower:
+          type: string
+          pattern: ^[ -~]{1,40}$
+          description: The process that holds the lease.
+        pinned:
+          type: string
+          pattern: ^[\da-f-]{1,32}$
+          description: The backup that a promotion has chosen.
+      required:
+        - series
+        - backup
+        - copiedMs
+      additionalProperties: false
+      description: Present while the cluster is a standby.
     CopyCut:
       type: object
       properties:
@@ -2917,6 +2973,58 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/CopyReceipt"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/copy/role:
+    get:
+      operationId: getRole
+      tags:
+        - tools
+      summary: Show whether the cluster is a standby, or is closed for a switch
+      description: Linearizable. Needs `observe`.
+      x-problems:
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      responses:
+        "200":
+          description: The role.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ClusterRole"
+        default:
+          $ref: "#/components/responses/Problem"
+    put:
+      operationId: setRole
+      tags:
+        - tools
+      summary: Replace the role of the cluster
+      description: With an empty object, the cluster is no standby, and no topic is closed for a switch. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - etag-mismatch
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: "#/components/schemas/ClusterRole"
+      responses:
+        "204":
+          description: Stored.
         default:
           $ref: "#/components/responses/Problem"
   /v1/copy/transactions:

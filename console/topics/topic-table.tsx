@@ -8,7 +8,7 @@ import { boundText, bytesText, decimalText, durationText } from '../ui/format.ts
 import { topicLink } from '../ui/links.ts'
 import { rateSeries } from '../ui/rate-series.ts'
 import { retentionText } from './sentences.ts'
-import { belongsToStandby } from '../../src/base/standby.ts'
+import { isStandbyCopy } from '../../src/base/standby.ts'
 
 const REFRESH_MS = 5_000
 /** The longest list of topic names in one URL. Proxies limit the length of a request line, often to 8 KiB. */
@@ -45,7 +45,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
                 {config.origin !== null && (
                   <span class="small attention">
                     {' '}
-                    {belongsToStandby({ name, config }) ? 'standby' : 'being restored'}
+                    {isStandbyCopy({ config }) ? 'standby' : 'being restored'}
                   </span>
                 )}
               </th>

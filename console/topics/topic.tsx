@@ -1,7 +1,7 @@
 import type { ComponentType } from 'preact'
 import { hasArchive, isFarBehind } from '../../src/base/display/archive-state.ts'
 import { hasKeyIndex } from '../../src/base/topic-settings.ts'
-import { belongsToStandby } from '../../src/base/standby.ts'
+import { isStandbyCopy } from '../../src/base/standby.ts'
 import { may } from '../api/caller.ts'
 import { fullBrokers } from '../api/cluster.ts'
 import { TopicGroups } from '../groups/group-list.tsx'
@@ -97,7 +97,7 @@ function Summary({ topic }: { topic: LoadedTopic }) {
       {topic.config.origin !== null && (
         <>
           <span class="attention">
-            {belongsToStandby(topic) ? (
+            {isStandbyCopy(topic) ? (
               <>
                 This cluster is a <a href={docsLink('second-region')}>standby</a>, and accepts no records
                 until it is promoted.

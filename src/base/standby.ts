@@ -1,11 +1,16 @@
-// How a cluster shows that it is a standby. `synod backup restore --follow` writes this; the metrics, doctor and the console read it.
-// src/cli/backup/standby/DESIGN.md explains the rules.
-import { jsonFieldsOf } from './json.ts'
+// A cluster's part in a pair of regions. `synod backup` sets it, and src/cli/backup/standby/DESIGN.md explains the rules.
 
-/** An empty topic. Its setting `origin` holds the `StandbyState` as JSON, so If-Match makes each change of that state atomic. */
-export const STANDBY_TOPIC = '_standby'
 /** The alert SynodStandbyBehind has the same threshold. */
 export const STANDBY_AGE_MS_MAX = 5 * 60_000
+
+/** An ordinary cluster has neither `standby` nor `closedTopics`. */
+export interface ClusterRole {
+  /** Grows with each change. A change that gives it takes effect only if no other came first. */
+  readonly revision?: number | undefined
+  readonly standby?: StandbyState | undefined
+  /** At the source of a planned switch: the patterns of the topics that take no records. */
+  readonly closedTopics?: readonly string[] | undefined
+}
 
 export interface StandbyState {
   /** A hash of the source's cluster id and of the `--topics` of its backups. */
@@ -14,28 +19,15 @@ export interface StandbyState {
   readonly backup: string
   /** When the newest backup that a follower has finished copying was taken, in epoch milliseconds. 0 during the first copy. */
   readonly copiedMs: number
-  /** The process that holds the lease, and how often it has renewed it. */
+  /** The topics of that backup that the follower has put off copying again. */
+  readonly outdatedCount?: number | undefined
+  /** The process that holds the lease. Any change of the role renews it. */
   readonly follower?: string | undefined
-  readonly renewals?: number | undefined
   /** The id of the backup that a promotion has chosen. No follower begins another backup after that. */
   readonly pinned?: string | undefined
 }
 
-interface NamedTopic {
-  readonly name: string
-  readonly config?: { readonly origin?: string | null } | undefined
-}
-
 const COPY_ORIGIN = 'standby copy '
-
-/** Undefined for any other topic, including an ordinary one that has the name `STANDBY_TOPIC`. */
-export function standbyStateOf(topic: NamedTopic | undefined): StandbyState | undefined {
-  if (topic?.name !== STANDBY_TOPIC) return undefined
-  const state: Partial<StandbyState> = jsonFieldsOf(topic.config?.origin ?? '')
-  const { series, backup, pinned = backup, copiedMs } = state
-  const isValid = [series, backup, pinned].every((id) => typeof id === 'string' && /^[\da-f-]+$/.test(id))
-  return isValid && Number.isSafeInteger(copiedMs) ? (state as StandbyState) : undefined
-}
 
 /** A backup from the future counts as old too, because the wrong clock would otherwise hide that backups have stopped. */
 export function standbyAgeMs({ copiedMs }: StandbyState, nowMs: number): number {
@@ -48,11 +40,9 @@ export function copyOriginOf({ id, lineage }: { readonly id: string; readonly li
 }
 
 /** Whether a follower has created this topic as a copy, of the source's topic with the id `sourceId` if that is given. */
-export function isStandbyCopy({ config }: NamedTopic, sourceId = ''): boolean {
-  return config?.origin?.startsWith(COPY_ORIGIN + sourceId) === true
-}
-
-/** Whether the topic is a copy, or holds the standby's state. */
-export function belongsToStandby(topic: NamedTopic): boolean {
-  return isStandbyCopy(topic) || standbyStateOf(topic) !== undefined
+export function isStandbyCopy(
+  { config }: { readonly config: { readonly origin: string | null } },
+  sourceId = '',
+): boolean {
+  return config.origin?.startsWith(COPY_ORIGIN + sourceId) === true
 }

@@ -76,6 +76,12 @@ export interface Topic extends History {
   readonly createdAtMs: number
   /** Incremented by every change. Used as the ETag. */
   readonly revision: number
+  /** A standby is taking over. Unlike the setting `closed`, this ends no reader, and the topic's owner cannot undo it. */
+  readonly isClosedForSwitch?: true
+}
+
+export function isClosedToWriters({ config, isClosedForSwitch }: Topic): boolean {
+  return config.closed || isClosedForSwitch === true
 }
 
 /** What a broker reports when it registers. */

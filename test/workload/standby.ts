@@ -29,6 +29,7 @@ export class Standby {
   readonly #followers: Promise<void>[] = []
   /** The requests that would have opened the topics, by topic. */
   readonly #openings = new Map<string, unknown>()
+  #promotion: Promise<Manifest> | undefined
   #phase: 'following' | 'promoting' | 'promoted' = 'following'
 
   constructor(run: Run) {
@@ -57,8 +58,14 @@ export class Standby {
     if (!isLast) return
     await this.#backUp()
     this.#phase = 'promoting'
-    const [backup] = await Promise.all([this.#promote(), this.#backUp()])
-    this.#phase = 'promoted'
+    this.#promotion = this.#promote().finally(() => (this.#phase = 'promoted'))
+    this.#promotion.catch((error: unknown) => this.#run.fail(error))
+    await this.#backUp()
+  }
+
+  /** Call it after the last load. It waits for the promotion, checks it, and deletes its topics. */
+  async finish(): Promise<void> {
+    const backup = await this.#promotion!
     await Promise.all(this.#followers)
     await this.#compareWith(backup)
   }
@@ -67,7 +74,7 @@ export class Standby {
     const { random, plan } = this.#run
     await sleep(random.between(0, (2 * plan.durationMs) / BACKUPS_PER_LOAD))
     await this.#backups
-      .take({ frequent: { isQuick: random.chance(0.7), known: new Map() } })
+      .take({ frequent: { everyMs: 1_000, isQuick: random.chance(0.7), known: new Map() } })
       .catch(unlessPromoted)
   }
 
@@ -96,11 +103,10 @@ export class Standby {
       },
     })
     const step = async (): Promise<void> => {
-      const followed = await follower
-        .follow()
-        .catch((error: Error) => (isIncomplete(error) ? undefined : Promise.reject(error)))
+      const followed = await follower.follow()
       // Another follower can replace a copy, or trim it, under this one.
-      if (this.#followers.length === 1) throwFirst(followed?.failed ?? [])
+      if (this.#followers.length === 1)
+        throwFirst(followed?.failed.filter(({ error }) => !isIncomplete(error)) ?? [])
     }
     const follow = async (): Promise<void> => {
       for (; this.#phase !== 'promoted'; await sleep(100)) await despiteObstacles(step)
@@ -178,12 +184,12 @@ export class Standby {
     // A group's progress has delays that count from the moment of its restore.
     parts.set(
       'groups',
-      groups.items.map(({ progress: _, ...group }) => group),
+      groups.items.map(({ progress: _progress, ...group }) => group),
     )
     // The text of a problem can name the topic.
     parts.set(
       'schedules',
-      schedules.items.map(({ problem: _, ...schedule }) => schedule),
+      schedules.items.map(({ problem: _problem, ...schedule }) => schedule),
     )
     parts.set('settings', [{ ...found.config, origin: null }, this.#openings.get(topic)])
     parts.set(
@@ -208,7 +214,7 @@ export class Standby {
 }
 
 function isIncomplete({ message }: Error): boolean {
-  return message.endsWith('which the source could not read.')
+  return /^The backup lacks it|the newest backup is incomplete/.test(message)
 }
 
 function unlessPromoted(error: unknown): undefined {

@@ -88,6 +88,7 @@ export class Workload implements Run {
     await this.#load(undefined)
     await this.#finish()
     for (const reader of formerReaders) await checkOldCursor(this.#stage, reader)
+    await this.#standby?.finish()
     if (this.#stage.has('kafka-groups')) await deleteKafkaGroup(this.#director)
     await this.#delete()
   }

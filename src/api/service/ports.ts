@@ -56,7 +56,7 @@ export interface DirectPorts {
   readonly operations: Omit<OperationsPort, 'erase' | 'find'>
   readonly topics: Pick<
     Topics,
-    'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition'
+    'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition' | 'role'
   >
   readonly inventories: Pick<Inventories, 'put'>
   readonly groups: Pick<ConsumerGroups, 'find' | 'delete' | 'removeMember' | 'lagSamples'>

@@ -23,6 +23,7 @@ import {
   type TopicSpec,
 } from '../../base/topic.ts'
 import type { TopicTerm } from '../../base/terms.ts'
+import type { ClusterRole } from '../../base/standby.ts'
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
@@ -346,4 +347,10 @@ export async function beginTerm(
   await ports.topics.propagate()
   if (inherited === undefined) await afterChange('The term is open', () => ports.groups.enterTerm(topic))
   return topic
+}
+
+/** Replaces the cluster's role. A follower's frequent changes concern no other broker, so only the others wait for all brokers. */
+export async function changeRole({ ports, author }: Caller, role: ClusterRole): Promise<void> {
+  await ports.topics.setRole(role, author)
+  if (role.standby === undefined) await ports.topics.propagate()
 }

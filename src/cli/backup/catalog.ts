@@ -32,7 +32,7 @@ export interface TopicContents {
 /** A backup's manifest without its lists of data files, so that many summaries fit into memory. */
 export interface BackupSummary extends Pick<
   Manifest,
-  'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted' | 'isFrequent' | 'isFinal'
+  'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted' | 'repeated'
 > {
   readonly topics: readonly TopicContents[]
   readonly keys: readonly { readonly id: string; readonly name: string }[]

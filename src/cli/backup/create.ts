@@ -34,7 +34,7 @@ import {
   whileMarked,
   type Pruned,
 } from './prune.ts'
-import { readClosing, requireNoSuccessor, type Closing } from './switch.ts'
+import { requireNoSuccessor } from './switch.ts'
 
 export interface BackupOptions {
   readonly topics?: readonly string[] | undefined
@@ -44,6 +44,7 @@ export interface BackupOptions {
   readonly retryFor?: number
   /** For `--every`. */
   readonly frequent?: {
+    readonly everyMs: number
     /** A quick backup neither lists nor deletes blocks, and reuses those that were trimmed in part. */
     readonly isQuick: boolean
     /** The summaries of the target's backups, which one backup leaves for the next. */
@@ -74,9 +75,8 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
   const selection = options.topics?.toSorted()
   const source = await dataOf(cluster.api.GET('/v1/cluster'))
   const head = { id, createdAt, cluster: { id: source.id, name: source.name }, selection }
-  const wasClosed = (await readClosing(store)).isFinished
   const access = selection === undefined ? await saveAccess(cluster) : NO_ACCESS
-  const others = await checkSelection(job, selection)
+  const others = await checkSelection(job, options)
   return whileMarked(store, id, async () => {
     const writer = new BlockWriter(store, id)
     const isKept = options.full === true ? () => false : isQuick ? () => true : await storedBlocks(store)
@@ -101,11 +101,9 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
     if (!isQuick) warnOfOtherTopics(job, topics, others)
     const manifest: Manifest = {
       ...head,
-      topics: asBeforeSwitch(topics, await readClosing(store)),
+      topics,
       omitted: omitted.length === 0 ? undefined : omitted,
-      isFrequent: frequent && true,
-      isFinal:
-        (wasClosed && omitted.length === 0 && topics.every(({ config }) => config.closed)) || undefined,
+      repeated: frequent && { everyMs: frequent.everyMs, keep: keep ?? 0 },
       ...access,
     }
     const isMarkFresh = performance.now() - startMs < MARK_RENEWAL_MS
@@ -115,10 +113,9 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       })
     await requireNoSuccessor(store)
     await writeManifest(store, manifest)
-    const summary = backupSummary(manifest)
-    const deletedBackups = keep === undefined ? [] : await pruneBackups(store, summary, keep, frequent?.known)
+    const deletedBackups = keep === undefined ? [] : await pruneBackups(job, manifest, keep, frequent?.known)
     const freedBytes = keep === undefined || isQuick ? 0 : await deleteUnusedBlocks(job, id)
-    return { ...summary, writtenBytes: writer.writtenBytes, deletedBackups, freedBytes }
+    return { ...backupSummary(manifest), writtenBytes: writer.writtenBytes, deletedBackups, freedBytes }
   })
 }
 
@@ -138,22 +135,17 @@ async function startTime({ store, reporter }: BackupJob): Promise<string> {
   return new Date(timeMs).toISOString()
 }
 
-function asBeforeSwitch(topics: readonly SavedTopic[], { topicIds }: Closing): SavedTopic[] {
-  const ids = new Set(topicIds)
-  return topics.map((topic) =>
-    ids.has(topic.id) ? { ...topic, config: { ...topic.config, closed: false } } : topic,
-  )
-}
-
 /** Returns the names of the topics that the patterns leave out. Errors: `refused` if a pattern matches no topic. */
 async function checkSelection(
-  { cluster }: BackupJob,
-  patterns: readonly string[] | undefined,
+  { cluster, reporter }: BackupJob,
+  { topics: patterns, frequent }: BackupOptions,
 ): Promise<string[]> {
   if (patterns === undefined) return []
   const names = (await chosenTopics(cluster, undefined)).map(({ name }) => name)
   const unmatched = patterns.find((pattern) => !names.some((name) => isTopicChosen(name, [pattern])))
-  if (unmatched !== undefined)
+  // The owner of one topic could otherwise stop the frequent backups of all, by deleting it.
+  if (unmatched !== undefined && frequent !== undefined) reporter.warn(`No topic matches ${unmatched}.`)
+  else if (unmatched !== undefined)
     throw new CommandError(EXIT.refused, `No topic matches ${unmatched}.`, {
       hint: '`synod topic list` shows the topics. A pattern is a name, or the beginning of one followed by *.',
     })

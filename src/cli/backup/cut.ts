@@ -1,7 +1,6 @@
 // Reads the topics of a running cluster in the order that makes them a consistent cut. DESIGN.md gives the reason for each step.
 import type { Schemas } from 'synod-client/api'
 import { groupBy, mapConcurrently } from '../../base/collections.ts'
-import { standbyStateOf } from '../../base/standby.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 import { TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
 import { listTopics } from '../client/calls.ts'
@@ -54,12 +53,7 @@ export async function chosenTopics(
   patterns: readonly string[] | undefined,
 ): Promise<LiveTopic[]> {
   const all = await listTopics(cluster, '', { consistency: 'linearizable' })
-  return all.filter(
-    (topic) =>
-      !isInternalTopic(topic.name) &&
-      standbyStateOf(topic) === undefined &&
-      isTopicChosen(topic.name, patterns),
-  )
+  return all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
 }
 
 /**
@@ -88,7 +82,8 @@ export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omit
     // If records were deleted or trimmed during the first pass, make a second one. Workers may have processed those records meanwhile, and
     // the backup would otherwise have neither the records nor the results that the workers produced.
     if (count === 1 && deleted.length + trimmed.length > 0) continue
-    for (const { name, saved } of trimmed)
+    // Under retention, frequent backups would repeat this warning all the time.
+    for (const { name, saved } of job.keepsTrimmed ? [] : trimmed)
       job.reporter.warn(`${name} was trimmed meanwhile, so its backup begins at offset ${saved!.start}.`)
     for (const name of deleted)
       job.reporter.warn(

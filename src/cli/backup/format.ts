@@ -95,10 +95,8 @@ export interface Manifest extends SavedAccess {
   readonly topics: readonly SavedTopic[]
   /** Undefined if the backup is complete. */
   readonly omitted?: readonly OmittedTopic[] | undefined
-  /** It was taken with `--every`. `--keep` counts such backups apart from the others. */
-  readonly isFrequent?: true | undefined
-  /** `--close` had closed all its topics before it began, so it has every record that the source has confirmed. */
-  readonly isFinal?: true | undefined
+  /** The options of a backup that was taken with `--every`. `--keep` counts the backups of each interval separately. */
+  readonly repeated?: { readonly everyMs: number; readonly keep: number } | undefined
 }
 
 const FORMAT = 1

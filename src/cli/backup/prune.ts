@@ -10,8 +10,9 @@ import {
   MARK_FILE,
   readManifest,
   unlessDamaged,
+  type Manifest,
 } from './format.ts'
-import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import type { BackupJob } from './job.ts'
 
 export interface Pruned {
   readonly deletedBackups: readonly string[]
@@ -21,6 +22,9 @@ export interface Pruned {
 export const MARK_RENEWAL_MS = 5 * 60_000
 /** A `running/ID` file, which marks a backup in progress, expires after this long without renewal: its backup was killed. */
 const MARK_LIFE_MS = 60 * 60_000
+
+/** The next frequent backup waits for these deletions. */
+const DELETIONS_AT_ONCE = 32
 
 const markFile = (id: string): string => `running/${id}`
 const putMark = (store: ObjectStore, id: string) => store.put(markFile(id), Buffer.from(id))
@@ -49,35 +53,62 @@ export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' |
 }
 
 /**
- * Deletes old backups of the same cluster and `--topics`, leaving `keep` including the new one, `own`. It also spares any that began later,
- * the newest complete one, and the newest backup of each topic that `own` could not save. Returns the ids of the deleted ones.
- * `known` caches the summaries between calls.
+ * Deletes old backups of the same cluster, `--topics` and `--every`, leaving `keep` including the new one, `own`. It also spares any that
+ * began later, and those that have what `own` lacks. Returns the ids of the deleted ones. `known` caches the summaries between calls.
  */
 export async function pruneBackups(
-  store: ObjectStore,
-  own: BackupSummary,
+  { store, reporter }: BackupJob,
+  own: Manifest,
   keep: number,
   known = new Map<string, BackupSummary>(),
 ): Promise<string[]> {
   const ids = new Set(await backupIds(store))
-  for (const id of known.set(own.id, own).keys()) if (!ids.has(id)) known.delete(id)
+  for (const id of known.set(own.id, backupSummary(own)).keys()) if (!ids.has(id)) known.delete(id)
   for (const id of ids) {
     const manifest = known.has(id) ? undefined : await readManifest(store, id).catch(unlessDamaged)
     if (manifest !== undefined) known.set(id, backupSummary(manifest))
   }
-  // Frequent backups would otherwise push a month of daily ones out within minutes.
-  const series = [...known.values()]
-    .filter((each) => isSameSeries(each, own) && each.isFrequent === own.isFrequent)
+  const all = [...known.values()]
+    .filter((each) => isSameSeries(each, own))
     .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))
+  // Frequent backups would otherwise push a month of daily ones out within minutes.
+  const series = all.filter(({ repeated }) => repeated?.everyMs === own.repeated?.everyMs)
   const ownIndex = series.findIndex(({ id }) => id === own.id)
-  const lastCopies = new Set(
-    own.omitted?.map(({ name }) => series.find(({ topics }) => topics.some((topic) => topic.name === name))),
-  ).add(series.find(({ omitted }) => omitted === undefined))
   // Delete only backups older than this one, and none if this one is gone. Otherwise concurrent backups could delete each other.
-  const older = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
-  const deletedBackups = older.filter((each) => !lastCopies.has(each)).map(({ id }) => id)
+  if (ownIndex < 0) return []
+  // The backups of a former interval go when their own command would have deleted them.
+  const isOverdue = ({ repeated, createdAt }: BackupSummary) =>
+    repeated !== undefined &&
+    own.repeated !== undefined &&
+    repeated.everyMs !== own.repeated.everyMs &&
+    Date.parse(own.createdAt) - Date.parse(createdAt) > repeated.everyMs * (repeated.keep + 1)
+  const beforeForks = own.repeated === undefined ? [] : lastBeforeForks(own, all)
+  for (const { id } of beforeForks)
+    reporter.warn(
+      `The source has gone back in time since the backup ${id}, which may have records that are lost now. It is kept until you delete ${manifestFile(id)}.`,
+    )
+  const spared = new Set([
+    ...beforeForks,
+    ...(own.omitted ?? []).map(({ name }) =>
+      all.find(({ topics }) => topics.some((topic) => topic.name === name)),
+    ),
+    all.find(({ omitted }) => omitted === undefined),
+  ])
+  const old = [...series.slice(Math.max(keep, ownIndex + 1)), ...all.filter(isOverdue)]
+  const deletedBackups = old.filter((each) => !spared.has(each)).map(({ id }) => id)
   for (const id of deletedBackups) await store.remove(manifestFile(id))
   return deletedBackups
+}
+
+/** For each time that a log has gone back, the last frequent backup of the history that it has lost. */
+function lastBeforeForks({ topics }: Manifest, newestFirst: readonly BackupSummary[]): BackupSummary[] {
+  const forks = new Set(
+    topics.flatMap(({ partitions }) => partitions.flatMap(({ forkedAt }) => forkedAt ?? [])),
+  )
+  return [...forks].flatMap(
+    (forkedAt) =>
+      newestFirst.find(({ createdAt, repeated }) => repeated !== undefined && createdAt < forkedAt) ?? [],
+  )
 }
 
 /**
@@ -98,7 +129,7 @@ export async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: 
   })
   const unused = blocks.filter(({ name }) => !used.has(name))
   if (running === undefined && damaged.length === 0) {
-    await mapConcurrently([...unused, ...foreign], BLOCKS_AT_ONCE, ({ name }) => store.remove(name))
+    await mapConcurrently([...unused, ...foreign], DELETIONS_AT_ONCE, ({ name }) => store.remove(name))
     return unused.reduce((sum, { bytes }) => sum + bytes, 0)
   }
   if (unused.length > 0)

@@ -4,7 +4,7 @@ import { sh } from '../../base/codec/shell-word.ts'
 import { mapConcurrently } from '../../base/collections.ts'
 import { plural } from '../../base/display/words.ts'
 import { majority } from '../../base/majority.ts'
-import { belongsToStandby, isStandbyCopy } from '../../base/standby.ts'
+import { isStandbyCopy } from '../../base/standby.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted, leaderDomainsOf } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
@@ -223,7 +223,7 @@ function checkAnyLeft(wanted: readonly WantedTopic[], existing: ExistingTopics):
 
 export function takenError(topic: Pick<Schemas['TopicSummary'], 'name' | 'config'>): CommandError {
   const { origin } = topic.config
-  if (belongsToStandby(topic))
+  if (isStandbyCopy(topic))
     return new CommandError(EXIT.refused, 'The cluster is a standby, and uses that name already.', {
       hint: 'Add --promote to complete its copies, or --rename OLD=NEW to restore next to them.',
     })

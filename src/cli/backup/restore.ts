@@ -1,9 +1,13 @@
 import { mapConcurrently } from '../../base/collections.ts'
+import { limitsOf } from '../../base/display/record-loss.ts'
 import { plural } from '../../base/display/words.ts'
+import { bytesText } from '../../base/sizes.ts'
 import { durationText } from '../../base/time/duration.ts'
-import { resolveOffset } from '../client/calls.ts'
+import { getTopic, resolveOffset } from '../client/calls.ts'
 import { isWorthRetrying } from '../client/errors.ts'
-import { CommandError } from '../process/errors.ts'
+import { withRetries } from '../client/retry.ts'
+import { RETRY_MS } from '../process/arguments.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { readTopicBounds } from './bounds.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
@@ -38,6 +42,7 @@ interface FilledTopic {
   recordCount: number
 }
 
+const MIB = 2 ** 20
 const TOPIC = '/v1/topics/{topic}'
 /** After this many temporary failures in a row, the cluster is probably down. Each further topic would only wait for the same error. */
 const FAILURES_IN_A_ROW_MAX = 2 * BLOCKS_AT_ONCE
@@ -120,8 +125,33 @@ async function complete(
   if (recordCount === 0 && whole.recordCount > 0)
     job.reporter.warn(`${topic.name} is empty, because the backup has no record of it from before ${until}.`)
   const { closed, retentionMs } = topic.config
-  await api.PATCH(TOPIC, { params, body: { config: { origin: null, closed, retentionMs } } })
+  const retentionBytes = await limitThatKeeps(job, topic)
+  await api.PATCH(TOPIC, { params, body: { config: { origin: null, closed, retentionMs, retentionBytes } } })
   return { ...whole, recordCount, ...listCounts }
+}
+
+/** The `retentionBytes` under which the restored records stay. They can take far more room than a producer's own compression did. */
+async function limitThatKeeps(
+  { cluster, reporter }: BackupJob,
+  { name, saved, config }: PlannedTopic,
+): Promise<number | null> {
+  const limit = limitsOf(config).bytes
+  if (config.archive || limit === Infinity) return config.retentionBytes
+  const sizes = await withRetries({ forMs: RETRY_MS, note() {} }, async () =>
+    (await getTopic(cluster, name)).partitions.map(({ sizeBytes, partition }) => {
+      if (sizeBytes === undefined)
+        throw new CommandError(EXIT.tryAgain, `The leader of ${name}/${partition} does not report its size.`)
+      return sizeBytes
+    }),
+  )
+  // A partition that retention was already trimming may have exceeded its limit by a third.
+  if (sizes.every((size, index) => size <= (saved.partitions[index]?.start === 0 ? limit : (4 / 3) * limit)))
+    return limit
+  const raised = Math.ceil(Math.max(...sizes) / MIB) * MIB
+  reporter.warn(
+    `retentionBytes of ${name} is raised from ${bytesText(limit)} to ${bytesText(raised)}, because it would delete restored records, which take more room here. Lower it when they are no longer needed.`,
+  )
+  return raised
 }
 
 /** Describes the topic as it will be once all records of the backup are restored. */

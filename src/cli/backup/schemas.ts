@@ -76,6 +76,7 @@ const SCHEMAS = {
       .array(z.object({ name: topicName, reason: text }))
       .min(1)
       .optional(),
+    repeated: z.object({ everyMs: whole, keep: whole }).optional(),
     keys: z.array(key),
     issuers: z.array(issuer),
   }),

@@ -3,21 +3,25 @@ import { sh } from '../../base/codec/shell-word.ts'
 import { mapConcurrently } from '../../base/collections.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
+import type { ClusterRole } from '../../base/standby.ts'
 import { transactionName } from '../../services/log/port/transaction.ts'
 import { withRetries } from '../client/retry.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { readTopicBounds } from './bounds.ts'
+import { isTopicChosen, omissionText, type BackupSummary } from './catalog.ts'
 import { chosenTopics } from './cut.ts'
+import type { Manifest } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import { readRole, replaceRole } from './role.ts'
 
 const CLOSED_FILE = 'switch/closed.json'
 export const PROMOTED_FILE = 'switch/promoted.json'
 
-export interface Closing {
-  /** The topics that `--close` has closed. Backups save them as open, unlike those that their owners have closed. */
-  readonly topicIds: readonly string[]
-  /** All partitions are sealed, and their transactions have ended. */
-  readonly isFinished: boolean
+/** What `--close` has done. */
+interface Closing {
+  readonly patterns: readonly string[]
+  /** The last backup. Absent until the command has finished. */
+  readonly last?: Pick<Manifest, 'cluster' | 'createdAt'> | undefined
 }
 
 /** The standby that was promoted from a target. */
@@ -37,9 +41,17 @@ export class PromotedTargetError extends CommandError {
   }
 }
 
-export async function readClosing(store: ObjectStore): Promise<Closing> {
-  const { topicIds, isFinished } = (await readNote(store, CLOSED_FILE)) ?? {}
-  return { topicIds: Array.isArray(topicIds) ? topicIds : [], isFinished: isFinished === true }
+/** Whether the backup has every record that the source has confirmed. Undefined if no planned switch has begun. */
+export async function isFinalBackup(store: ObjectStore, backup: Manifest): Promise<boolean | undefined> {
+  const closing = await readClosing(store)
+  if (closing === undefined) return undefined
+  const { patterns, last } = closing
+  return (
+    last?.cluster?.id === backup.cluster.id &&
+    backup.createdAt >= last.createdAt &&
+    backup.omitted === undefined &&
+    (backup.selection ?? ['*']).every((pattern) => isTopicChosen(pattern, patterns))
+  )
 }
 
 export async function readSuccessor(store: ObjectStore): Promise<Successor | undefined> {
@@ -63,22 +75,31 @@ export async function requireNoSuccessor(store: ObjectStore): Promise<void> {
   )
 }
 
+/** A switch is often made in a hurry, with two similar URLs at hand. Errors: `refused`. */
+export function requireSource({ standby }: ClusterRole): void {
+  if (standby !== undefined)
+    throw new CommandError(EXIT.refused, 'This cluster is a standby, so nothing was changed.', {
+      hint: 'Run the command beside the source.',
+    })
+}
+
 /**
- * Closes the chosen topics, and returns when no record can be added to them. It is safe to repeat. Errors: `tryAgain` if a transaction
- * stays open for `waitMs`.
+ * Closes the chosen topics, and calls `backUp` when no record can be added to them. It is safe to repeat. Errors: `tryAgain` if a
+ * transaction stays open for `waitMs`, or if the backup is incomplete.
  */
-export async function closeTopics(
+export async function closeSource<Backup extends BackupSummary>(
   job: BackupJob,
-  patterns: readonly string[] | undefined,
-  waitMs: number,
-): Promise<void> {
+  { chosen = ['*'], waitMs }: { readonly chosen: readonly string[] | undefined; readonly waitMs: number },
+  backUp: () => Promise<Backup>,
+): Promise<Backup> {
   const { cluster, store } = job
+  const patterns = [...new Set([...((await readClosing(store))?.patterns ?? []), ...chosen])]
+  await writeNote(store, CLOSED_FILE, { patterns })
+  await replaceRole(cluster, (role) => {
+    requireSource(role)
+    return { closedTopics: [...new Set([...(role.closedTopics ?? []), ...patterns])] }
+  })
   const topics = await chosenTopics(cluster, patterns)
-  const open = topics.filter(({ config }) => !config.closed)
-  const topicIds = [...new Set([...(await readClosing(store)).topicIds, ...open.map(({ id }) => id)])]
-  // The list comes first, because a second run could not tell which topics the first one has closed.
-  await writeNote(store, CLOSED_FILE, { topicIds, isFinished: false })
-  await setClosed(job, open, true)
   await mapConcurrently(topics, BLOCKS_AT_ONCE, (topic) =>
     withRetries({ forMs: waitMs, note() {} }, async () => {
       const bounds = await readTopicBounds(cluster, topic, topic.partitionCount, { final: true })
@@ -89,42 +110,41 @@ export async function closeTopics(
         EXIT.tryAgain,
         `The transaction ${name} is still open in ${topic.name}, and could commit after the last backup.`,
         {
-          hint: sh`Stop its producer, or run: synod transaction abort ${name}`,
+          hint: sh`Stop its producer, or run: synod transaction abort ${name} --yes`,
         },
       )
     }),
   )
-  await writeNote(store, CLOSED_FILE, { topicIds, isFinished: true })
+  const backup = await backUp()
+  if (backup.omitted !== undefined) throw new CommandError(EXIT.tryAgain, omissionText(backup.omitted))
+  await writeNote(store, CLOSED_FILE, {
+    patterns,
+    last: { cluster: backup.cluster, createdAt: backup.createdAt },
+  })
+  return backup
 }
 
-/** Calls off a switch, and returns the names of the topics that are open again. Errors: PromotedTargetError, `refused`. */
-export async function reopenTopics(job: BackupJob): Promise<string[]> {
-  const { cluster, store } = job
+/** Calls off a switch. It is safe to repeat after a failure. Errors: PromotedTargetError, `refused`. */
+export async function reopenSource({ cluster, store }: BackupJob): Promise<void> {
   await requireNoSuccessor(store)
-  const ids = new Set((await readClosing(store)).topicIds)
-  const topics = (await chosenTopics(cluster, undefined)).filter(({ id }) => ids.has(id))
-  if (topics.length === 0)
-    throw new CommandError(
-      EXIT.refused,
-      `No topic of this cluster was closed for a switch through ${store.target}.`,
-      {
-        hint: 'Use the same target and the same cluster as for --close.',
-      },
-    )
-  await writeNote(store, CLOSED_FILE, { topicIds: [...ids], isFinished: false })
-  await setClosed(job, topics, false)
+  requireSource(await readRole(cluster))
+  const { patterns } = (await readClosing(store)) ?? {}
+  if (patterns === undefined)
+    throw new CommandError(EXIT.refused, `No switch has begun through ${store.target}.`, {
+      hint: 'Use the same target as for --close.',
+    })
+  // No backup may count as final once a topic is open.
+  await writeNote(store, CLOSED_FILE, { patterns })
+  await replaceRole(cluster, ({ closedTopics = [] }) => {
+    const left = closedTopics.filter((pattern) => !patterns.includes(pattern))
+    return { closedTopics: left.length === 0 ? undefined : left }
+  })
   await store.remove(CLOSED_FILE)
-  return topics.map(({ name }) => name)
 }
 
-async function setClosed(
-  { cluster }: BackupJob,
-  topics: readonly { readonly name: string }[],
-  closed: boolean,
-): Promise<void> {
-  await mapConcurrently(topics, BLOCKS_AT_ONCE, ({ name: topic }) =>
-    cluster.api.PATCH('/v1/topics/{topic}', { params: { path: { topic } }, body: { config: { closed } } }),
-  )
+async function readClosing(store: ObjectStore): Promise<Closing | undefined> {
+  const note = await readNote(store, CLOSED_FILE)
+  return note && { ...note, patterns: [note['patterns']].flat().filter((each) => typeof each === 'string') }
 }
 
 async function readNote(store: ObjectStore, name: string): Promise<Record<string, unknown> | undefined> {

@@ -1,6 +1,6 @@
 // Creates, changes and deletes the topics that a restore fills. Each request is conditional, because a standby's follower may still run.
 import type { Schemas } from 'synod-client/api'
-import { belongsToStandby, isStandbyCopy } from '../../base/standby.ts'
+import { isStandbyCopy } from '../../base/standby.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
@@ -93,9 +93,9 @@ async function adapt(
   }
 }
 
-/** Deletes a topic, unless a promotion has taken it over or it never belonged to the standby. */
-export function removeStandbyTopic(cluster: ClusterClient, name: string): Promise<void> {
+/** Deletes a standby's copy, unless a promotion has taken it over. */
+export function removeCopy(cluster: ClusterClient, name: string): Promise<void> {
   return withTopic(cluster, name, async (topic) => {
-    if (topic.found !== undefined && belongsToStandby(topic.found)) await topic.remove()
+    if (topic.found !== undefined && isStandbyCopy(topic.found)) await topic.remove()
   })
 }

@@ -12,7 +12,7 @@ import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
 import { brokerAt, listenerUrl, PROBE_TIMEOUT_MS, probeReadiness } from '../client/probe.ts'
 import { checkArchive } from '../doctor/archive.ts'
-import { checkCluster, checkStandby } from '../doctor/cluster.ts'
+import { checkCluster, checkRole } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
 import { checkGroups } from '../doctor/groups.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
@@ -24,6 +24,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
 import { adminClusterOf, withClientOptions, type ClientOptions } from './options.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
+import { readRole } from '../backup/role.ts'
 
 interface DoctorOptions extends ClientOptions {
   readonly config?: string
@@ -164,6 +165,8 @@ async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Prom
     })
     const groups = await checkingGroups
     const known = 'level' in partitions ? [] : partitions
+    // This fails without a controller, which other checks report.
+    const readingRole = readRole(cluster).catch(() => ({}))
     const archive = await probeArchive(cluster).catch((error: unknown) => {
       if (!(error instanceof CommandError)) throw error
       return warning(
@@ -176,7 +179,7 @@ async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Prom
     return [
       access,
       ...checkCluster(probed),
-      ...checkStandby(known),
+      ...checkRole(await readingRole),
       ...checkSecrets(probed.brokers),
       ...('level' in partitions ? [partitions] : checkPartitions(partitions, probed.brokers)),
       ...checkSpread(probed.brokers, known),

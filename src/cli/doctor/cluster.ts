@@ -1,10 +1,11 @@
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural } from '../../base/display/words.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
-import { STANDBY_AGE_MS_MAX, STANDBY_TOPIC, standbyAgeMs, standbyStateOf } from '../../base/standby.ts'
+import { STANDBY_AGE_MS_MAX, standbyAgeMs, type ClusterRole } from '../../base/standby.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { isArchiveWork } from './archive.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import type { BrokerView, PartitionView, ProbedCluster } from './probe.ts'
+import type { BrokerView, ProbedCluster } from './probe.ts'
 
 /** The largest clock difference without a warning. It allows for network delay and the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
@@ -15,13 +16,20 @@ export function checkCluster(cluster: ProbedCluster): readonly Finding[] {
   return [...findingsOf(cluster)]
 }
 
-/** Says nothing about a cluster that is not a standby. */
-export function* checkStandby(partitions: readonly PartitionView[]): Generator<Finding> {
-  const config = partitions.find(({ topic }) => topic === STANDBY_TOPIC)?.config
-  const state = standbyStateOf({ name: STANDBY_TOPIC, config })
+/** Says nothing about an ordinary cluster. */
+export function* checkRole({ standby: state, closedTopics }: ClusterRole): Generator<Finding> {
+  if (closedTopics !== undefined)
+    yield warning(
+      'cluster',
+      `${closedTopics.includes('*') ? 'All topics' : `The topics ${closedTopics.join(', ')}`} are closed for a switch to another cluster.`,
+      'Promote the standby, or call off the switch with `synod backup create TARGET --reopen`.',
+    )
   if (state === undefined) return
   const ageMs = standbyAgeMs(state, Date.now())
-  const sentence = `This cluster is a standby. It has copied a backup from ${durationText(ageMs)} ago.`
+  const except = state.outdatedCount
+    ? `, except for ${plural(state.outdatedCount, 'rewritten topic')}, which a promotion would copy whole`
+    : ''
+  const sentence = `This cluster is a standby. It has copied a backup from ${durationText(ageMs)} ago${except}.`
   const follower = 'See the output of `synod backup restore --follow`'
   if (state.pinned !== undefined)
     yield problem(

@@ -17,7 +17,7 @@ import {
   type ReadResult,
   type LogPosition,
 } from './port/log.ts'
-import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import { isClosedToWriters, type PartitionPlacement, type Topic } from '../../base/topic.ts'
 import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
@@ -262,7 +262,7 @@ export class PartitionLog implements Log {
   }
 
   finalEnd(topic: Topic, partition: number): Promise<number> {
-    invariant(topic.config.closed, 'Only a closed topic has a final end.')
+    invariant(isClosedToWriters(topic), 'Only a closed topic has a final end.')
     const known = this.#finalEnds.get(topic) ?? new Map<number, Promise<number>>()
     this.#finalEnds.set(topic, known)
     let end = known.get(partition)

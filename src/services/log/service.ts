@@ -3,9 +3,7 @@ import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
-import type { Metrics } from '../../base/observability/metrics.ts'
 import { INTERNAL_RECORD_TOPICS, type Topic } from '../../base/topic.ts'
-import { standbyStateOf, standbyAgeMs, STANDBY_TOPIC } from '../../base/standby.ts'
 import { partitionName, type Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { CopyLog } from './copies/copy-log.ts'
@@ -27,8 +25,6 @@ import type { ScanParts } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
 import { SelectedReads } from './scan/selected-reads.ts'
 
-type LogNode = Node<ArchiveMetadata & { topic(name: string): Topic | undefined }>
-
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
@@ -44,7 +40,7 @@ interface Given {
 }
 
 /** Appends and reads the records of all partitions. */
-export function logService(node: LogNode, given: Given) {
+export function logService(node: Node<ArchiveMetadata>, given: Given) {
   const { config, paceReads, fullDisk, requireWritable } = given
   const { hosting, store, clock, time, traffic, reservations, tasks } = node
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
@@ -106,10 +102,7 @@ export function logService(node: LogNode, given: Given) {
         for (const each of [selected, indexer, target.access]) each.stop()
       },
       pools: () => [batches.loads, batches.openings, scanner.queue, ...archiveQueues].map(({ pool }) => pool),
-      describeMetrics(metrics) {
-        describeArchiveMetrics(metrics, node, target)
-        describeStandbyAge(metrics, node)
-      },
+      describeMetrics: (metrics) => describeArchiveMetrics(metrics, node, target),
     } satisfies RunningService
   }
 }
@@ -208,13 +201,4 @@ function counted(traffic: Traffic, request: ReadRequest, read: ReadResult) {
   }
   if (records > 0) traffic.read(topic.name, records, Math.round(bytes))
   return read
-}
-
-function describeStandbyAge({ labelled }: Metrics, { metadata, wallMs }: LogNode): void {
-  const help =
-    'Only at a standby: time since the newest backup that it has copied was taken, or since 1970 during its first copy.'
-  labelled('standby_age_seconds', help, [], async () => {
-    const state = standbyStateOf(metadata.topic(STANDBY_TOPIC))
-    return state === undefined ? [] : [[[], standbyAgeMs(state, wallMs()) / 1_000]]
-  })
 }

@@ -1,4 +1,5 @@
 import type { GroupId } from '../../base/ids.ts'
+import { standbyAgeMs } from '../../base/standby.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { GroupAdmin } from '../../replication/routing/group-admin.ts'
 import { Inspector } from '../../replication/routing/inspect.ts'
@@ -28,6 +29,7 @@ import type { Topics } from './port/topics.ts'
 import type { Inventories } from './port/inventory.ts'
 import { partitionReset } from './partition-reset.ts'
 import { TopicDirectory } from './topics.ts'
+import type { Metrics } from '../../base/observability/metrics.ts'
 
 interface Given {
   readonly config: ReconcilerHost['config'] & {
@@ -100,6 +102,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
         operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },
+      describeMetrics: (metrics) => describeStandbyAge(metrics, node),
       ready() {
         disks.isReady = true
       },
@@ -121,4 +124,13 @@ function inventoriesOf(metadata: Metadata, controller: ControllerCalls): Invento
       )
     },
   }
+}
+
+function describeStandbyAge({ labelled }: Metrics, { metadata, wallMs }: Node<Metadata>): void {
+  const help =
+    'Only at a standby: time since the newest backup that it has copied was taken, or since 1970 during its first copy.'
+  labelled('standby_age_seconds', help, [], async () => {
+    const state = metadata.role.standby
+    return state === undefined ? [] : [[[], standbyAgeMs(state, wallMs()) / 1_000]]
+  })
 }

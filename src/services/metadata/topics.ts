@@ -13,6 +13,7 @@ import {
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
 import type { TopicTerm } from '../../base/terms.ts'
+import type { ClusterRole } from '../../base/standby.ts'
 import { errorAfterCommit, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
@@ -186,6 +187,15 @@ export class TopicDirectory {
     rejectInternalTopic(name)
     await this.#calls.commit({ kind: 'dryRun', request: this.#alteration(name, change, undefined, by) })
     await this.#checkAlteration(name, change)
+  }
+
+  async role(): Promise<ClusterRole> {
+    await this.#calls.catchUp()
+    return this.#group.metadata.role
+  }
+
+  async setRole(role: ClusterRole, by: Author): Promise<void> {
+    await this.#calls.change({ kind: 'setRole', ...role, by })
   }
 
   catchUp(): Promise<void> {

@@ -192,7 +192,11 @@ test('a damaged or missing file fails only its topic, until the operator accepts
 /** One broker in virtual time, whose topic has one archived file. */
 async function startOriginal(t: TestContext) {
   const store = new MemoryObjectStore()
-  const options = { size: 1, archive: () => store, config: { archive: { graceMs: 60_000 } } }
+  const options = {
+    size: 1,
+    archive: () => store,
+    config: { archive: { requestsPerSecond: 1_000, graceMs: 60_000 } },
+  }
   const cluster = await TestCluster.start(t, options)
   const topic = await cluster.topic('orders', { archive: true, archiveWithinMs: 1_000 })
   await write(cluster, topic, 'a=1')

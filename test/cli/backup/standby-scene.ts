@@ -3,6 +3,7 @@ import type { TestContext } from 'node:test'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
 import { createBackup } from '../../../src/cli/backup/create.ts'
 import { Follower, type FollowSpec } from '../../../src/cli/backup/standby/follower.ts'
+import { readRole } from '../../../src/cli/backup/role.ts'
 import { listTopicNames, listTopics } from '../../../src/cli/client/calls.ts'
 import { PARQUET } from '../../../src/services/log/blocks/parquet.ts'
 import { clusterAt } from '../run-command.ts'
@@ -34,8 +35,8 @@ export async function startStandbyScene(t: TestContext, options = {}) {
     follower,
     newFollower,
     promote: (more = '') => standby.direct(`backup restore ${folder} --promote ${more}`.trim()),
-    backUpFrequently: (isQuick: boolean) =>
-      createBackup(jobAt(source), { keep: 1, frequent: { isQuick, known: new Map() } }),
+    backUpFrequently: (isQuick: boolean, everyMs = 3_600_000) =>
+      createBackup(jobAt(source), { keep: 1, frequent: { everyMs, isQuick, known: new Map() } }),
     async catchUp(by = follower) {
       await scene.backUp()
       const followed = (await by.follow())!
@@ -57,6 +58,7 @@ export async function startStandbyScene(t: TestContext, options = {}) {
     /** The command fails, and leaves the standby and the target as they were. */
     async assertRefused(command: () => Promise<unknown>, message: RegExp): Promise<void> {
       const state = async () => [
+        await readRole(standby.cluster),
         await listTopics(standby.cluster),
         await standby.exported('orders'),
         await new FolderStore(folder).list(''),

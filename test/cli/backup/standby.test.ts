@@ -3,11 +3,12 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { FolderStore } from '../../../src/base/object-store/folder-store.ts'
-import { STANDBY_TOPIC } from '../../../src/base/standby.ts'
 import { newBackupId, writeManifest } from '../../../src/cli/backup/format.ts'
-import { getTopic, listTopicNames } from '../../../src/cli/client/calls.ts'
-import { checkStandby } from '../../../src/cli/doctor/cluster.ts'
+import { readRole } from '../../../src/cli/backup/role.ts'
+import { listTopics, getTopic, listTopicNames } from '../../../src/cli/client/calls.ts'
+import { checkRole } from '../../../src/cli/doctor/cluster.ts'
 import { pluck } from '../../support/lists.ts'
+import { eventually } from '../../support/eventually.ts'
 import { NO_QUORUM, type SeenRequest } from '../faulty-proxy.ts'
 import { startSite } from './backup-scene.ts'
 import { startStandbyScene } from './standby-scene.ts'
@@ -32,7 +33,7 @@ test('a standby follows records, trims, partitions, settings and deletions, and 
   })
   await source.put('orders', { partition: 1, text: 'added' })
   await catchUp()
-  assert.deepEqual(await listTopicNames(standby.cluster), [STANDBY_TOPIC, 'orders', 'reborn', 'trimmed'])
+  assert.deepEqual(await listTopicNames(standby.cluster), ['orders', 'reborn', 'trimmed'])
   assert.deepEqual([await textsOf(standby, 'reborn'), await textsOf(standby, 'trimmed')], [['v0'], ['v3']])
 
   await source.put('orders', { partition: 0, text: 'last' })
@@ -76,13 +77,20 @@ test('a planned switch waits for open transactions, can be called off, and opens
     hint: /--reopen/,
   })
   await assert.rejects(source.put('orders', { text: 'refused' }), /is closed/)
-  assert.match(await promote('--dry-run'), /The source was not closed/)
+  await source.direct('topic set orders closed=false')
+  await source.topic('created-meanwhile', 0)
+  for (const topic of ['orders', 'created-meanwhile'])
+    await assert.rejects(source.put(topic, { text: 'refused' }), /another cluster is taking over/)
+  await assert.rejects(promote(), /A planned switch has begun/)
+  await assert.rejects(backUp('--close', standby), /This cluster is a standby/)
+  const early = await backUp()
   await backUp('--reopen')
   await source.put('orders', { text: 'after all' })
   await assert.rejects(backUp('--close --retry-for 0'))
   await open.commit()
   await backUp('--close')
   await backUp()
+  assert.match(await promote(`--dry-run --backup ${early.id}`), /The source was not closed/)
   assert.match(await promote(), /no record is lost/)
   assert.equal(await standby.exported('orders'), await source.exported('orders'))
   await standby.put('orders', { text: 'new' })
@@ -135,7 +143,7 @@ test('records that the follower sends after the promotion has pinned an older ba
   assert.deepEqual(await textsOf(standby, 'orders'), ['v0', 'v1', 'v2'])
 })
 
-test('a damaged, incomplete or missing backup changes nothing, unless the operator chooses one', async (t) => {
+test('a damaged or missing backup changes nothing, unless the operator chooses one', async (t) => {
   const { source, standby, folder, first, follower, backUp, manifest, flipBit, promote, assertRefused } =
     await startStandbyScene(t)
   const assertBothRefuse = async (message: RegExp) => {
@@ -147,8 +155,6 @@ test('a damaged, incomplete or missing backup changes nothing, unless the operat
   const [file, block] = [`backups/${whole.id}.json`, `blocks/${whole.id}/1.parquet`]
   flipBit(file)
   await assertBothRefuse(/json is damaged/)
-  await writeManifest(new FolderStore(folder), { ...whole, omitted: [{ name: 'clicks', reason: '' }] })
-  await assertBothRefuse(/lacks clicks/)
   await writeManifest(new FolderStore(folder), whole)
   flipBit(block)
   await assertRefused(promote, /orders cannot be restored.*does not match its checksum/)
@@ -206,6 +212,12 @@ test('frequent backups spare the daily ones, share requests, and put off the rew
   const { topics } = await manifest((await backUpFrequently(false)).id)
   assert.equal(topics.find(({ name }) => name === 'orders')!.partitions[0]!.blocks[0]!.from, 2)
 
+  assert.deepEqual(
+    (await backUpFrequently(true, 1_000)).deletedBackups,
+    [],
+    'Each interval has its own count.',
+  )
+
   const createdAt = new Date(Date.now() + 30 * 60_000).toISOString()
   await writeManifest(new FolderStore(folder), {
     ...(await manifest(first.id)),
@@ -218,19 +230,74 @@ test('frequent backups spare the daily ones, share requests, and put off the rew
   )
 })
 
+test('a topic that the source cannot save holds up no other, and keeps its copy', async (t) => {
+  const { source, standby, follower, backUp, catchUp, promote, assertRefused } = await startStandbyScene(t)
+  await source.topic('clicks', 1)
+  const { createdAt } = await catchUp()
+  await source.put('orders', { text: 'later' })
+  source.proxy.fault = ({ path }) => (path.includes('clicks/copy/bounds') ? NO_QUORUM : undefined)
+  await assert.rejects(backUp('--retry-for 0 --close'), /clicks is NOT in the backup/)
+  assert.equal((await readRole(source.cluster)).closedTopics, undefined)
+  const { id, failed } = (await follower.follow())!
+  assert.deepEqual(pluck(failed, 'name'), ['clicks'])
+  assert.equal(await standby.exported('orders'), await source.exported('orders'))
+  assert.equal((await readRole(standby.cluster)).standby!.copiedMs, Date.parse(createdAt))
+  await assertRefused(promote, /the newest backup is incomplete/)
+  await assert.rejects(promote(`--backup ${id}`), /The backup lacks clicks/)
+  await standby.put('orders', { text: 'new' })
+  assert.deepEqual(await textsOf(standby, 'clicks'), ['v0'])
+})
+
+test('a promotion with a damaged topic ends once the operator has opened its copy', async (t) => {
+  const { source, standby, backUp, flipBit, promote } = await startStandbyScene(t)
+  await source.put('orders', { text: 'later' })
+  const { id } = await backUp()
+  flipBit(`blocks/${id}/1.parquet`)
+  await assert.rejects(promote(`--backup ${id}`), { hint: /origin=null/ })
+  assert.equal((await readRole(standby.cluster)).standby!.pinned, id)
+  await standby.direct('topic set orders origin=null --yes')
+  await assert.rejects(promote(), /orders is NOT restored/)
+  assert.equal((await readRole(standby.cluster)).standby, undefined)
+  assert.deepEqual(await textsOf(standby, 'orders'), ['v0', 'v1', 'v2'])
+})
+
+test('frequent backups keep the last one from before the source went back in time', async (t) => {
+  const { folder, backUpFrequently, manifest } = await startStandbyScene(t)
+  const saved = await manifest((await backUpFrequently(true)).id)
+  Object.assign(saved.topics[0]!.partitions[0]!, { history: '999-1' })
+  await writeManifest(new FolderStore(folder), saved)
+  const [forked, next] = [await backUpFrequently(true), await backUpFrequently(true)]
+  assert.deepEqual([forked.deletedBackups, next.deletedBackups], [[], [forked.id]])
+  assert.notEqual((await manifest(next.id)).topics[0]!.lineage, saved.topics[0]!.lineage)
+})
+
+test('a standby frees trimmed records, and a promotion raises a size limit that would delete others', async (t) => {
+  const { source, standby, folder, backUp, catchUp, manifest, promote } = await startStandbyScene(t)
+  await source.topic('large', 0)
+  for (const topic of ['orders', 'large']) await source.putLarge(topic, 8)
+  await catchUp()
+  await source.direct('topic trim orders --partition 0 --before 10 --yes')
+  await catchUp()
+  await eventually(async () =>
+    assert.ok((await getTopic(standby.cluster, 'orders')).partitions[0]!.sizeBytes! < 2 ** 20),
+  )
+  // This is the backup of a source whose producers had compressed their records to fit.
+  const saved = await manifest((await backUp()).id)
+  for (const { config } of saved.topics) Object.assign(config, { retentionBytes: 2 ** 20 })
+  await writeManifest(new FolderStore(folder), saved)
+  assert.match(await promote(), /retentionBytes of large is raised/)
+  const limits = (await listTopics(standby.cluster)).map(({ config }) => config.retentionBytes! / 2 ** 20)
+  assert.deepEqual(limits, [3, 1], 'The 4 MiB of hex digits are stored with gzip.')
+})
+
 test('doctor calls a standby fine only if it has copied a recent backup', () => {
-  const levelOf = (state: object) => {
-    const config = { origin: JSON.stringify({ series: 'a', backup: 'b', ...state }) }
-    return pluck(
-      [...checkStandby([{ topic: STANDBY_TOPIC, partition: 0, replicas: [], config }])],
-      'level',
-    ).join()
-  }
+  const levelOf = (state: { copiedMs: number; pinned?: string }) =>
+    pluck([...checkRole({ standby: { series: 'a', backup: 'b', ...state } })], 'level').join()
   const nowMs = Date.now()
-  const times = [nowMs, 0, nowMs - 3_600_000, nowMs + 3_600_000, 'not a standby']
+  const times = [nowMs, 0, nowMs - 3_600_000, nowMs + 3_600_000]
   assert.deepEqual(
     times.map((copiedMs) => levelOf({ copiedMs })),
-    ['ok', 'warning', 'problem', 'problem', ''],
+    ['ok', 'warning', 'problem', 'problem'],
   )
   assert.equal(levelOf({ copiedMs: nowMs, pinned: 'b' }), 'problem')
 })

@@ -50,6 +50,7 @@ type BrokerRule =
   | 'cursor'
   | 'end'
   | 'backup'
+  | 'standby'
   | 'archive'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */

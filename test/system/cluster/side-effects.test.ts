@@ -98,7 +98,7 @@ const LEFT_OUT = [
   ...['createToken', 'createTicket', 'login', 'logout', 'testWebhook', 'killBroker'],
   ...['checkTopic', 'checkWebhook', 'checkIssuer'],
   // Each of these is a single command of the metadata.
-  ...['saveTopicInventory', 'saveAccessInventory'],
+  ...['saveTopicInventory', 'saveAccessInventory', 'setRole'],
   // These take one step, which needs other brokers, a member, a Kafka producer or a stopped partition.
   ...['moveLeader', 'moveReplicas', 'drainBroker', 'undrainBroker', 'removeBroker', 'rebalance'],
   ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction', 'resetPartition'],

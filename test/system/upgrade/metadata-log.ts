@@ -148,6 +148,8 @@ export const SAMPLE_LOG = [
   { kind: 'renewArchiveClaim', generation: 0, id: 'claim', hasRival: true },
   { kind: 'setDeletionsPaused', arePaused: false },
   { kind: 'forgetArchive', topicId: 'gone' },
+  { kind: 'setRole', closedTopics: ['*'] },
+  { kind: 'setRole', revision: 1, standby: { series: 'a', backup: 'b', copiedMs: 0, follower: 'west' } },
 ] as readonly MetadataCommand[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */

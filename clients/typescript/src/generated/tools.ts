@@ -188,6 +188,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/copy/role": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show whether the cluster is a standby, or is closed for a switch
+         * @description Linearizable. Needs `observe`.
+         */
+        get: operations["getRole"];
+        /**
+         * Replace the role of the cluster
+         * @description With an empty object, the cluster is no standby, and no topic is closed for a switch. Needs `admin`.
+         */
+        put: operations["setRole"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/copy/transactions": {
         parameters: {
             query?: never;
@@ -1261,6 +1285,37 @@ export interface components {
             recordCount: number;
             /** @description A record has reached `before`. Send no further segments. */
             isCut: boolean;
+        };
+        ClusterRole: {
+            /**
+             * Format: int64
+             * @description Grows with each change. A change that gives another one than the present fails.
+             */
+            revision?: number;
+            standby?: components["schemas"]["Standby"];
+            /** @description During a planned switch: the patterns of the topics that take no records, whatever their settings say. */
+            closedTopics?: string[];
+        };
+        /** @description Present while the cluster is a standby. */
+        Standby: {
+            /** @description Names the source, and the topics of its backups. */
+            series: string;
+            /** @description The newest backup that a follower has begun to copy. */
+            backup: string;
+            /**
+             * Format: int64
+             * @description When the newest backup that it has copied was taken, in epoch milliseconds, or 0.
+             */
+            copiedMs: number;
+            /**
+             * Format: int64
+             * @description The topics of that backup that wait to be copied again.
+             */
+            outdatedCount?: number;
+            /** @description The process that holds the lease. */
+            follower?: string;
+            /** @description The backup that a promotion has chosen. */
+            pinned?: string;
         };
         CopyCut: {
             /** @description A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction. */
@@ -2373,6 +2428,51 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["CopyReceipt"];
                 };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getRole: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The role. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterRole"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    setRole: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /** @example {} */
+                "application/json": components["schemas"]["ClusterRole"];
+            };
+        };
+        responses: {
+            /** @description Stored. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             default: components["responses"]["Problem"];
         };

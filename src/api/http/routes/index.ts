@@ -15,6 +15,7 @@ import { GROUP_COPY_ENDPOINTS } from './copies/groups.ts'
 import { KEY_COPY_ENDPOINTS } from './copies/keys.ts'
 import { RECORD_COPY_ENDPOINTS } from './copies/records.ts'
 import { TRANSACTION_CUT_ENDPOINT } from './copies/transactions.ts'
+import { ROLE_ENDPOINTS } from './copies/role.ts'
 import { CREDENTIAL_ENDPOINTS } from './access/credentials.ts'
 import { GROUP_RECORD_ENDPOINTS } from './groups/records.ts'
 import { GROUP_STATUS_ENDPOINTS } from './groups/status.ts'
@@ -61,6 +62,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PARTITION_ENDPOINTS,
   ...ARCHIVE_ENDPOINTS,
   ...RECORD_COPY_ENDPOINTS,
+  ...ROLE_ENDPOINTS,
   TRANSACTION_CUT_ENDPOINT,
   ...WORKER_ENDPOINTS,
   ...GROUP_STATUS_ENDPOINTS,

@@ -101,7 +101,7 @@ async function topicOf(job: ArchiveJob, { files, newest }: TopicFolder): Promise
     id,
     lineage: id,
     terms: terms.map((term) => ({ id: term.id, starts: [...term.starts] })),
-    config: { ...DEFAULT_TOPIC_CONFIG, ...config },
+    config: { ...DEFAULT_TOPIC_CONFIG, ...config, origin: null },
     replicationFactor,
     partitions,
     ...NO_LISTS,

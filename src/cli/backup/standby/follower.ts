@@ -1,6 +1,6 @@
 // Keeps a standby's topics close to the newest backup (DESIGN.md).
 import type { Schemas } from 'synod-client/api'
-import { copyOriginOf, isStandbyCopy, type StandbyState } from '../../../base/standby.ts'
+import { copyOriginOf, isStandbyCopy, type ClusterRole, type StandbyState } from '../../../base/standby.ts'
 import { listTopics } from '../../client/calls.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { checkFiles, topicProblem } from '../checks.ts'
@@ -15,13 +15,13 @@ import {
 import type { BackupJob } from '../job.ts'
 import { fitterFor, type RestoreSpec, type TopicToFill } from '../restore-plan.ts'
 import { fillTopics, type FailedTopic } from '../restore.ts'
+import { readRole, replaceRole } from '../role.ts'
 import { PromotedTargetError, readSuccessor } from '../switch.ts'
-import { prepareCopy, removeStandbyTopic } from '../topics.ts'
-import { newestFor, settledPart } from './series.ts'
-import { changeStandby, firstState, readStandby } from './state.ts'
+import { prepareCopy, removeCopy } from '../topics.ts'
+import { firstState, newestFor, settledPart } from './series.ts'
 
 /** A follower renews its lease this often. Another one takes over after `MISSED_RENEWALS_MAX` times as long. */
-export const RENEWAL_MS = 5_000
+export const LEASE_RENEWAL_MS = 5_000
 const MISSED_RENEWALS_MAX = 3
 /** A busy compacted topic changes its lineage all the time, and each change means copying all of it. */
 const REPLACE_AFTER_MS = 3_600_000
@@ -59,7 +59,7 @@ export class LeaseLostError extends CommandError {
   }
 }
 
-/** Call `begin`, and then `follow` again and again. Meanwhile, call `renew` every `RENEWAL_MS`. Each can fail with LeaseLostError. */
+/** Call `begin`, and then `follow` again and again. Meanwhile, call `renew` every `LEASE_RENEWAL_MS`. Each can fail with LeaseLostError. */
 export class Follower {
   readonly #job: BackupJob
   readonly #spec: FollowSpec
@@ -74,7 +74,7 @@ export class Follower {
     this.#spec = spec
   }
 
-  /** Takes the lease. While another process has it, `wait` must let `RENEWAL_MS` pass, so that no clocks need to agree. */
+  /** Takes the lease. While another process has it, `wait` must let `LEASE_RENEWAL_MS` pass, so that no clocks need to agree. */
   async begin(wait: (holder: string) => Promise<void>): Promise<void> {
     const { cluster, store } = this.#job
     const { name } = this.#spec
@@ -85,27 +85,28 @@ export class Follower {
         successor,
         'This target gets no more backups. Turn the follower off, or follow the backups of the promoted cluster.',
       )
-    const seen = await readStandby(cluster)
-    const requireUnchanged = (state: StandbyState | undefined): void => {
-      const isSame = state?.follower === seen?.follower && state?.renewals === seen?.renewals
-      const isFree = state === undefined ? seen === undefined : isSame || (state.follower ?? name) === name
-      if (!isFree || state?.pinned !== undefined) throw new LeaseLostError(state)
+    const seen = await readRole(cluster)
+    const requireFree = ({ standby, revision }: ClusterRole): void => {
+      const isFree =
+        revision === seen.revision || (standby !== undefined && (standby.follower ?? name) === name)
+      if (!isFree || standby?.pinned !== undefined) throw new LeaseLostError(standby)
     }
-    for (let count = 0; seen?.follower !== undefined && count < MISSED_RENEWALS_MAX; count++) {
-      await wait(seen.follower)
-      requireUnchanged(await readStandby(cluster))
+    for (let count = 0; seen.standby?.follower !== undefined && count < MISSED_RENEWALS_MAX; count++) {
+      await wait(seen.standby.follower)
+      requireFree(await readRole(cluster))
     }
-    this.#state = await changeStandby(cluster, async (state) => {
-      requireUnchanged(state)
-      return { ...(state ?? (await firstState(this.#job, this.#spec))), follower: name, renewals: 0 }
+    const taken = await replaceRole(cluster, async (role) => {
+      requireFree(role)
+      return { standby: { ...(role.standby ?? (await firstState(this.#job, this.#spec))), follower: name } }
     })
+    this.#state = taken.standby
   }
 
   /** Renews the lease, and changes the standby's state in the same step. */
   async renew(change: Partial<StandbyState> = {}): Promise<void> {
-    await changeStandby(this.#job.cluster, (state) => {
-      if (state?.follower !== this.#spec.name) throw new LeaseLostError(state)
-      return { ...state, renewals: (state.renewals ?? 0) + 1, ...change }
+    await replaceRole(this.#job.cluster, ({ standby }) => {
+      if (standby?.follower !== this.#spec.name) throw new LeaseLostError(standby)
+      return { standby: { ...standby, ...change } }
     })
   }
 
@@ -121,7 +122,9 @@ export class Follower {
     // A promotion pins no earlier backup than this one. So however late a request of this round arrives, its records belong there.
     await this.renew({ backup: id })
     const { outdated, failed } = await this.#copy(backup)
-    await this.renew(failed.length === 0 ? { copiedMs: Date.parse(createdAt) } : {})
+    await this.renew(
+      failed.length === 0 ? { copiedMs: Date.parse(createdAt), outdatedCount: outdated.length } : {},
+    )
     if (failed.length === 0) this.#caughtUp = { listing, id }
     return { id, createdAt, topicCount: backup.topics.length, outdated, failed }
   }
@@ -151,12 +154,17 @@ export class Follower {
       else if (copy !== undefined && this.#mustWait(copy, saved)) outdated.push(name)
       else due.push(topic)
     }
-    for (const name of copies.keys()) await removeStandbyTopic(cluster, name)
+    const omitted = (backup.omitted ?? []).map(({ name, reason }) => ({
+      name: this.#spec.rename?.get(name) ?? name,
+      error: new CommandError(EXIT.refused, `The backup lacks it. ${reason.replaceAll('\n', ' ')}`),
+    }))
+    for (const { name } of omitted) copies.delete(name)
+    for (const name of copies.keys()) await removeCopy(cluster, name)
     const { filled, failures } = await fillTopics(this.#job, due, (topic) => this.#prepare(topic))
     for (const [topic, { id }] of filled)
       if (failures.of(topic) === undefined) contents.set(id, contentOf(topic))
     this.#contents = contents
-    return { outdated, failed: failures.among(due) }
+    return { outdated, failed: [...failures.among(due), ...omitted] }
   }
 
   #mustWait(copy: Schemas['TopicSummary'], saved: SavedTopic): boolean {
@@ -174,9 +182,9 @@ export class Follower {
       await checkFiles(store, blocksOf(topic.saved))
       return false
     })
-    if (this.#contents.has(id) || (await readStandby(cluster)) !== undefined) return id
+    if (this.#contents.has(id) || (await readRole(cluster)).standby !== undefined) return id
     // A promotion has ended meanwhile, and can no longer remove this new copy.
-    await removeStandbyTopic(cluster, topic.name)
+    await removeCopy(cluster, topic.name)
     throw new LeaseLostError(undefined)
   }
 }

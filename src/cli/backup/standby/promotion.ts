@@ -1,21 +1,29 @@
 // Turns a standby into what a fresh restore of one backup would give (DESIGN.md).
 import type { Schemas } from 'synod-client/api'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { mapConcurrently } from '../../../base/collections.ts'
-import { copyOriginOf, isStandbyCopy, STANDBY_TOPIC, type StandbyState } from '../../../base/standby.ts'
+import type { ObjectStore } from '../../../base/object-store/store.ts'
+import { copyOriginOf, isStandbyCopy, type StandbyState } from '../../../base/standby.ts'
 import { listTopics } from '../../client/calls.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { readTopicBounds, type PartitionBounds } from '../bounds.ts'
-import { chooseBackup, readCatalog } from '../catalog.ts'
+import { chooseBackup, omissionText, readCatalog } from '../catalog.ts'
 import { checkFiles } from '../checks.ts'
 import { DamagedBackupError, readManifest, unlessDamaged, type Manifest, type SavedTopic } from '../format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from '../job.ts'
 import { planRestore, type PlannedTopic, type RestorePlan, type RestoreSpec } from '../restore-plan.ts'
 import { restoreTopics, type RestoreOutcome } from '../restore.ts'
-import { PROMOTED_FILE, PromotedTargetError, readSuccessor, writeSuccessor } from '../switch.ts'
-import { prepareCopy, removeStandbyTopic, withTopic } from '../topics.ts'
-import { canGrowInto, isBuiltOn, newestFor, seriesIdOf } from './series.ts'
-import { changeStandby, firstState, ownTopicsError, readStandby } from './state.ts'
+import { readRole, replaceRole } from '../role.ts'
+import {
+  isFinalBackup,
+  PROMOTED_FILE,
+  PromotedTargetError,
+  readSuccessor,
+  writeSuccessor,
+} from '../switch.ts'
+import { prepareCopy, removeCopy, withTopic } from '../topics.ts'
+import { canGrowInto, firstState, isBuiltOn, newestFor, ownTopicsError, seriesIdOf } from './series.ts'
 
 export interface PromoteSpec extends RestoreSpec {
   /** The operator's choice of a backup. The promotion then accepts that it is older than the copies, or that some of its topics fail. */
@@ -49,14 +57,14 @@ export class Promotion {
   static async choose(job: BackupJob, spec: PromoteSpec): Promise<Promotion> {
     const { cluster, store } = job
     const { id: clusterId } = await dataOf(cluster.api.GET('/v1/cluster'))
-    const [successor, found] = [await readSuccessor(store), await readStandby(cluster)]
+    const [successor, { standby: found }] = [await readSuccessor(store), await readRole(cluster)]
     if (successor !== undefined && found?.pinned === undefined)
       throw new PromotedTargetError(
         store,
         successor,
         successor.clusterId === clusterId
           ? 'That is this cluster. If it still lacks API keys, run the command with --only-api-keys instead of --promote.'
-          : `Two promoted clusters would both take records. If that one is gone for good, delete ${PROMOTED_FILE} from the target.`,
+          : `Two promoted clusters would both take records. If that one is lost too, delete ${PROMOTED_FILE} from the target.`,
       )
     const state = found ?? (await firstState(job, spec))
     const backup = await backupFor(job, state, spec)
@@ -67,7 +75,11 @@ export class Promotion {
   async plan(): Promise<RestorePlan> {
     const { state } = this.#choice
     this.#trustsCopies = await isBuiltOn(this.#job.store, this.backup, state.backup)
-    const plan = await planRestore(this.#job, this.backup, { ...this.#spec, promote: true })
+    const plan = await planRestore(this.#job, this.backup, {
+      retention: 'keep',
+      ...this.#spec,
+      promote: true,
+    })
     const taken = plan.topics.filter((topic) => topic.state === 'taken').map(({ name }) => name)
     if (taken.length > 0 && state.pinned === undefined) throw ownTopicsError(taken)
     const topics = await mapConcurrently(plan.topics, BLOCKS_AT_ONCE, async (topic) => ({
@@ -80,7 +92,7 @@ export class Promotion {
       EXIT.dataFolder,
       `${damaged.name} cannot be restored, so nothing was changed. ${damaged.error!.message}`,
       {
-        hint: `To promote the other topics, add --backup ${this.backup.id}. \`synod backup verify --all\` shows which older backups are intact.`,
+        hint: sh`To promote the other topics, add --backup ${this.backup.id}. \`synod backup verify --all\` shows which older backups are intact.`,
       },
     )
   }
@@ -89,13 +101,15 @@ export class Promotion {
   async pin(): Promise<boolean> {
     const { cluster, store, reporter } = this.#job
     const { clusterId, state: seen, isNew } = this.#choice
-    const { pinned } = await changeStandby(cluster, async (state = isNew ? seen : undefined) => {
+    const { standby } = await replaceRole(cluster, async ({ standby: state = isNew ? seen : undefined }) => {
       if (state === undefined)
         throw new CommandError(EXIT.refused, 'Another promotion of this standby has just finished.')
       const { series, backup, copiedMs } = state
       this.#trustsCopies = await isBuiltOn(store, this.backup, backup)
       const isKept = this.#trustsCopies || this.#spec.backup !== undefined
-      return { series, backup, copiedMs, pinned: state.pinned ?? (isKept ? this.backup.id : backup) }
+      return {
+        standby: { series, backup, copiedMs, pinned: state.pinned ?? (isKept ? this.backup.id : backup) },
+      }
     })
     // A target that is read-only must not hold up a promotion.
     await writeSuccessor(store, { clusterId, promotedAt: new Date().toISOString() }).catch(
@@ -106,7 +120,7 @@ export class Promotion {
         )
       },
     )
-    return pinned === this.backup.id
+    return standby.pinned === this.backup.id
   }
 
   /** The cluster stays a standby while a topic is unfinished, so that the same command can continue. */
@@ -119,8 +133,9 @@ export class Promotion {
         async (copy) => (await this.#keptBounds(copy, topic.saved)) !== undefined,
       ),
     )
-    if (outcome.failed.length > 0) return outcome
-    await removeStandbyTopic(job.cluster, STANDBY_TOPIC)
+    // An operator gives a topic up by opening it as it is, after which it counts as taken.
+    if (outcome.failed.length > plan.topics.filter(({ state }) => state === 'taken').length) return outcome
+    await replaceRole(job.cluster, () => ({}))
     // A follower may have created a copy meanwhile. From now on, it removes such a copy itself.
     await this.#removeOtherCopies(plan)
     return outcome
@@ -144,7 +159,8 @@ export class Promotion {
       blocks.filter(({ next }) => next > (kept?.[index]?.end ?? 0)),
     )
     try {
-      return void (await checkFiles(store, needed))
+      await checkFiles(store, needed)
+      return undefined
     } catch (error) {
       if (error instanceof DamagedBackupError) return error
       throw error
@@ -156,7 +172,7 @@ export class Promotion {
     const { cluster } = this.#job
     const kept = new Set([...topics, ...(this.backup.omitted ?? [])].map(({ name }) => name))
     for (const topic of await listTopics(cluster, '', { consistency: 'linearizable' }))
-      if (isStandbyCopy(topic) && !kept.has(topic.name)) await removeStandbyTopic(cluster, topic.name)
+      if (isStandbyCopy(topic) && !kept.has(topic.name)) await removeCopy(cluster, topic.name)
   }
 }
 
@@ -171,11 +187,11 @@ async function backupFor({ store }: BackupJob, state: StandbyState, spec: Promot
       EXIT.refused,
       `The promotion of this standby has begun with the backup ${pinned}, ${why}.`,
       {
-        hint: `Continue with that backup. Or delete the unfinished topics and ${STANDBY_TOPIC}, and restore them without --promote.`,
+        hint: 'Continue with that backup. Or give up the standby (docs/guides/second-region.md), and restore the unfinished topics without --promote.',
       },
     )
   }
-  if (spec.backup === undefined) return newestFor(store, state)
+  if (spec.backup === undefined) return unlessLossy(store, await newestFor(store, state))
   const backup = await chooseBackup(store, await readCatalog(store), spec)
   if (seriesIdOf(backup) === state.series) return backup
   throw new CommandError(
@@ -185,4 +201,26 @@ async function backupFor({ store }: BackupJob, state: StandbyState, spec: Promot
       hint: 'Check the target and --url.',
     },
   )
+}
+
+/** Refuses a backup that loses more than the operator may expect. */
+async function unlessLossy(store: ObjectStore, backup: Manifest): Promise<Manifest> {
+  const anyway = sh`To promote with this backup anyway, add --backup ${backup.id}`
+  if (backup.omitted !== undefined)
+    throw new CommandError(
+      EXIT.refused,
+      `Nothing was changed, because the newest backup is incomplete. ${omissionText(backup.omitted)}`,
+      {
+        hint: `\`synod backup list\` shows the last complete one. ${anyway}`,
+      },
+    )
+  if ((await isFinalBackup(store, backup)) === false)
+    throw new CommandError(
+      EXIT.refused,
+      'A planned switch has begun, but this standby has no last backup of it, so nothing was changed.',
+      {
+        hint: `Finish \`synod backup create --close\`, with the same --topics as for --every. ${anyway}`,
+      },
+    )
+  return backup
 }

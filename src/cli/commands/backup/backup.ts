@@ -7,12 +7,12 @@ import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../ba
 import { createBackup, type BackupOptions, type CreatedBackup } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import type { BackupJob } from '../../backup/job.ts'
-import { closeTopics, reopenTopics } from '../../backup/switch.ts'
+import { readRole } from '../../backup/role.ts'
+import { closeSource, reopenSource, requireSource } from '../../backup/switch.ts'
 import { verifyBackups } from '../../backup/verify.ts'
 import { countUpTo, durationArgument, RETRY_MS, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
-import { namesText } from '../../process/text.ts'
 import { withAdminOptions } from '../options.ts'
 import { listArchives, verifyArchives } from './archives.ts'
 import { restoreBackup, withAdvice, type RestoreOptions } from './restore.ts'
@@ -82,10 +82,7 @@ export function addBackup(program: Command, output: Output): void {
           .conflicts('full'),
       )
       .addOption(
-        new Option('--close', 'close the topics first, for a planned switch to a standby').conflicts([
-          'every',
-          'full',
-        ]),
+        new Option('--close', 'close the topics first, for a planned switch to a standby').conflicts('every'),
       )
       .addOption(
         new Option('--reopen', 'call off that switch, and open the topics again').conflicts([
@@ -180,7 +177,11 @@ async function takeBackup(target: string, options: CreateOptions, output: Output
   const run = new BackupRun(target, options, output)
   if (options.every !== undefined) return backUpEvery(run, options.every, options)
   const job = run.jobAt(options.cluster)
-  if (options.reopen === true) run.note(`Opened ${namesText(await reopenTopics(job))} again.`)
+  if (options.reopen === true) {
+    await reopenSource(job)
+    return run.print({}, 'The switch is called off, and the topics are open again.')
+  }
+  if (options.close === true) requireSource(await readRole(job.cluster))
   // With --close, this first backup shortens the pause, and finds most problems while producers can still write.
   const first = await run.withProgress(createBackup(job, options))
   const closes = options.close === true && first.omitted === undefined
@@ -197,14 +198,8 @@ async function takeBackup(target: string, options: CreateOptions, output: Output
 
 async function takeLastBackup(job: BackupJob, options: CreateOptions): Promise<CreatedBackup> {
   try {
-    await closeTopics(job, options.topics, options.retryFor ?? RETRY_MS)
-    const created = await createBackup(job, options)
-    if (created.isFinal === true) return created
-    const why =
-      created.omitted === undefined
-        ? 'A topic was created or opened during the last backup.'
-        : omissionText(created.omitted)
-    throw new CommandError(EXIT.tryAgain, why)
+    const spec = { chosen: options.topics, waitMs: options.retryFor ?? RETRY_MS }
+    return await closeSource(job, spec, () => createBackup(job, { ...options, full: false }))
   } catch (error) {
     throw withAdvice(
       error,

@@ -22,7 +22,7 @@ import {
   type RestoreOutcome,
 } from '../../backup/restore.ts'
 import { Promotion } from '../../backup/standby/promotion.ts'
-import { readClosing } from '../../backup/switch.ts'
+import { isFinalBackup } from '../../backup/switch.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { isProblemWith, isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -48,7 +48,6 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
   const caller = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(caller)
   await warnOfLaterLosses(run, series, backup, options)
-  if (promotion !== undefined) await tellWhatIsLost(run, backup)
   const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
   if (plan.topics.some(({ state }) => state === 'created' || state === 'finished'))
     run.note(
@@ -70,8 +69,12 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
     if (failed.length > 0) throw failureOf(failed, plan, options)
     checkOmitted(backup, options)
   }
+  if (options.dryRun !== true && (await promotion?.pin()) === false) {
+    run.note('A newer backup has just arrived.')
+    return restoreBackup(run, options)
+  }
+  if (promotion !== undefined) await tellWhatIsLost(run, backup)
   if (options.dryRun === true) return print(expectedOutcome(plan), wanted)
-  if ((await promotion?.pin()) === false) return restoreBackup(run, options)
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
   const restoring = { ...job, reporter: run, keepsOwners }
   const outcome = await run.withProgress(
@@ -106,13 +109,12 @@ async function chooseSource(run: BackupRun, job: BackupJob, options: RestoreOpti
   return { backup, series: catalog.backups.filter((each) => isSameSeries(each, backup)), promotion }
 }
 
-async function tellWhatIsLost(run: BackupRun, { isFinal, createdAt }: Manifest): Promise<void> {
-  // The source may have been opened again since this backup.
-  if (isFinal === true && (await readClosing(run.store)).isFinished)
+async function tellWhatIsLost(run: BackupRun, backup: Manifest): Promise<void> {
+  if ((await isFinalBackup(run.store, backup)) === true)
     run.note('The source was closed before this backup, so no record is lost.')
   else
     run.warn(
-      `The source was not closed, so what it has stored after ${createdAt} may be lost. Keep clients away from it, also if it comes back.`,
+      `The source was not closed before this backup, so what it has stored after ${backup.createdAt} may be lost. Keep clients away from it, also if it comes back.`,
     )
 }
 
@@ -158,7 +160,9 @@ function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: R
   const takenCount = plan.topics.filter(({ state }) => state === 'taken').length
   if (options.dryRun !== true && failed.length > takenCount)
     hints.add(
-      `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}${options.archive === false ? ' --no-archive' : ''}`,
+      options.promote === true
+        ? 'Remove the cause, and run the command again. To settle for the records that the standby has, first run `synod topic set TOPIC origin=null`, or create the topic if it is missing.'
+        : `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}${options.archive === false ? ' --no-archive' : ''}`,
     )
   const cause = errors.find((error): boolean => !isWorthRetrying(error)) ?? errors[0]!
   return new CommandError(cause.exitCode, lines.join('\n'), {

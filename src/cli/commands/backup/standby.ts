@@ -10,7 +10,12 @@ import { omissionText, type BackupSummary } from '../../backup/catalog.ts'
 import { createBackup, type BackupOptions } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import type { RestoreSpec } from '../../backup/restore-plan.ts'
-import { Follower, LeaseLostError, RENEWAL_MS, type FollowedBackup } from '../../backup/standby/follower.ts'
+import {
+  Follower,
+  LEASE_RENEWAL_MS,
+  LeaseLostError,
+  type FollowedBackup,
+} from '../../backup/standby/follower.ts'
 import { PromotedTargetError } from '../../backup/switch.ts'
 import { isWorthRetrying, withHint } from '../../client/errors.ts'
 import { withRetries } from '../../client/retry.ts'
@@ -43,11 +48,10 @@ export function backUpEvery(
       const isQuick = startMs - (thoroughAtMs ?? -Infinity) < THOROUGH_EVERY_MS
       try {
         const created = await run.withProgress(
-          createBackup(job, { keep: FREQUENT_KEEP, ...options, frequent: { isQuick, known } }),
+          createBackup(job, { keep: FREQUENT_KEEP, ...options, frequent: { everyMs, isQuick, known } }),
         )
         if (!isQuick) thoroughAtMs = startMs
-        if (created.omitted !== undefined)
-          run.warn(`${omissionText(created.omitted)} A standby skips this backup.`)
+        if (created.omitted !== undefined) run.warn(omissionText(created.omitted))
         const { id, topics, writtenBytes } = created
         const elapsed = elapsedText(performance.now() - startMs)
         run.print(
@@ -77,7 +81,7 @@ export async function followBackups(run: BackupRun, options: RestoreSpec & Clust
     const follower = new Follower(run.jobAt(options.cluster.with({ signal })), spec)
     await follower.begin((holder) => {
       run.note(printable(`Waiting to see whether the follower ${holder} still runs.`))
-      return pause(RENEWAL_MS)
+      return pause(LEASE_RENEWAL_MS)
     })
     const repeat = async (everyMs: number, step: () => Promise<unknown>): Promise<never> => {
       for (; ; await pause(everyMs))
@@ -88,7 +92,7 @@ export async function followBackups(run: BackupRun, options: RestoreSpec & Clust
         })
     }
     await Promise.race([
-      repeat(RENEWAL_MS, () => follower.renew()),
+      repeat(LEASE_RENEWAL_MS, () => follower.renew()),
       repeat(POLL_MS, async () => printFollowed(run, await run.withProgress(follower.follow()))),
     ])
   })

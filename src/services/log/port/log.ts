@@ -6,7 +6,7 @@ import type { RecordSpans } from './record-spans.ts'
 import type { Selection } from './selection.ts'
 import type { TransactionRef } from './transaction.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { belongsToStandby } from '../../../base/standby.ts'
+import { isStandbyCopy } from '../../../base/standby.ts'
 
 /** Produce and read for every partition of the cluster. Each call works at any broker, and rejects with a SynodError. */
 export interface Log {
@@ -218,7 +218,7 @@ export const NO_RECORD = -1
 /** Throws 'topic-read-only', 'topic-closed' or 'transactions-disabled' if the topic's settings forbid the append. */
 export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
   if (topic.config.origin !== null) {
-    if (belongsToStandby(topic))
+    if (isStandbyCopy(topic))
       throw new SynodError(
         'topic-read-only',
         `This cluster is a standby, so topic '${topic.name}' accepts no records.`,
@@ -234,6 +234,14 @@ export function requireWritableTopic(topic: Topic, isTransactional: boolean): vo
       },
     )
   }
+  if (topic.isClosedForSwitch === true)
+    throw new SynodError(
+      'topic-closed',
+      `Topic '${topic.name}' is closed, because another cluster is taking over.`,
+      {
+        hint: 'Send the records there. To call off the switch, an operator runs: synod backup create TARGET --reopen',
+      },
+    )
   if (topic.config.closed) {
     throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
       hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,

@@ -1,6 +1,6 @@
 // Seals a partition of a closed topic, and unseals it after the topic has been reopened (../DESIGN.md#the-end-of-a-closed-topic).
 import { overloaded, SynodError } from '../../../base/errors.ts'
-import type { Topic } from '../../../base/topic.ts'
+import { isClosedToWriters, type Topic } from '../../../base/topic.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
@@ -41,7 +41,7 @@ export class Sealing {
   }
 
   #isOpenAfter(revision: number): boolean {
-    return this.#topic?.config.closed === false && this.#topic.revision > revision
+    return this.#topic !== undefined && this.#topic.revision > revision && !isClosedToWriters(this.#topic)
   }
 
   #propose(kind: 'seal' | 'unseal', revision: number, timeoutMs: number): Promise<unknown> {

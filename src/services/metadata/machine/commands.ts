@@ -20,6 +20,7 @@ import { TERM_COMMANDS } from './commands/term-commands.ts'
 import { TOPIC_COMMANDS } from './commands/topic-commands.ts'
 import { WEBHOOK_COMMANDS } from './commands/webhook-commands.ts'
 import { INVENTORY_COMMANDS } from './commands/inventory-commands.ts'
+import { ROLE_COMMANDS } from './commands/role-commands.ts'
 import { rejectWith, type CommandProblem, type MetadataApplied } from './outcomes.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { Tables } from './tables/tables.ts'
@@ -40,6 +41,7 @@ export const COMMANDS = [
   ...LEADER_COMMANDS,
   ...ARCHIVE_COMMANDS,
   ...INVENTORY_COMMANDS,
+  ...ROLE_COMMANDS,
 ]
 
 /** A command, as stored in the metadata log. */

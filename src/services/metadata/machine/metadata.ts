@@ -11,6 +11,7 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../base/topic.ts'
+import type { ClusterRole } from '../../../base/standby.ts'
 import { RowMachine } from '../../../replication/replica/row-machine.ts'
 import {
   ENTRY_KIND,
@@ -66,6 +67,10 @@ export class Metadata extends RowMachine<MetadataApplied> {
   /** '' before the cluster is formed. */
   get clusterId(): string {
     return this.#tables.cluster.clusterId
+  }
+
+  get role(): ClusterRole {
+    return this.#tables.cluster.role ?? { revision: 0 }
   }
 
   get clusterName(): string | undefined {

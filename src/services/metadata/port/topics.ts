@@ -2,6 +2,7 @@ import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { TopicTerm } from '../../../base/terms.ts'
 import type { Topic, TopicChange, TopicCondition, TopicQuery, TopicSpec } from '../../../base/topic.ts'
+import type { ClusterRole } from '../../../base/standby.ts'
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import type { Author } from '../../access/principal.ts'
@@ -50,6 +51,10 @@ export interface Topics {
   checkAlter(name: string, change: TopicChange, by: Author): Promise<void>
   /** Waits until this broker knows all changes from before the call. Errors: 'no-leader', 'no-quorum'. */
   catchUp(): Promise<void>
+  /** Linearizable. Errors: 'no-leader', 'no-quorum'. */
+  role(): Promise<ClusterRole>
+  /** Closes and opens topics as `closedTopics` says. Errors: 'etag-mismatch', 'no-leader', 'no-quorum'. */
+  setRole(role: ClusterRole, by: Author): Promise<void>
   /** Waits until the live brokers know all changes that this one knows, or for a few seconds. */
   propagate(): Promise<unknown>
   /** Error: 'topic-not-found'. */

@@ -10,7 +10,6 @@ import {
   replicationFactorOf,
   type Topic,
 } from '../../../../src/base/topic.ts'
-import { STANDBY_TOPIC } from '../../../../src/base/standby.ts'
 import { WALL_START_MS } from '../../harness/machine.ts'
 import type { BrokerProcess } from '../broker/broker.ts'
 import type { BrokersContext } from '../context.ts'
@@ -36,7 +35,7 @@ export const OWN_TOPIC_PREFIX = 'own-'
 
 /** The topics that all clients use. */
 export function sharedTopicsOf(process: BrokerProcess): readonly Topic[] {
-  return topicsOf(process).filter(({ name }) => !name.startsWith(OWN_TOPIC_PREFIX) && name !== STANDBY_TOPIC)
+  return topicsOf(process).filter(({ name }) => !name.startsWith(OWN_TOPIC_PREFIX))
 }
 
 export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[] {

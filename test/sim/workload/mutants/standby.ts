@@ -21,7 +21,7 @@ const OPEN_TRANSACTIONS = {
 export const STANDBY_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'follows-whole-cuts',
-    firstSeed: 9,
+    firstSeed: 4,
     about: 'The follower appends each backup whole, with its gaps for open transactions.',
     ...OPEN_TRANSACTIONS,
     install: wrapping(Follower, 'partOf', () => (saved) => saved),
@@ -48,7 +48,6 @@ export const STANDBY_MUTANTS: readonly WorkloadMutant[] = [
   },
   {
     name: 'follows-unannounced',
-    firstSeed: 12,
     about: 'The follower copies a backup without announcing it, so a promotion can pin an earlier one.',
     ...CALM,
     plan: { ...CALM.plan, features: ['standby'], partitions: 1 },

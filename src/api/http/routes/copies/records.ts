@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { mapConcurrently } from '../../../../base/collections.ts'
 import { SynodError } from '../../../../base/errors.ts'
 import { parseTimestamp } from '../../../../base/time/timestamp.ts'
+import { isClosedToWriters } from '../../../../base/topic.ts'
 import {
   COPY_BOUNDS_MAX,
   COPY_BYTES_MAX,
@@ -11,7 +12,6 @@ import {
   COPY_TYPE,
 } from '../../../../services/log/port/copy.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
-import { isClosedForGood } from '../../../service/read/end.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { topicIdSchema } from '../../api/group-schemas.ts'
@@ -150,7 +150,9 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       if (final) await findTopic(c.env, topic, { linearizable: true })
       const partitions = await mapConcurrently(asked, LOOKUPS_AT_ONCE, async ([partition, history]) => {
         const ref = await refOf(c.env, { topic, partition: Number(partition) }, topicId)
-        if (final && isClosedForGood(ref.topic)) await c.env.log.finalEnd(ref.topic, ref.partition)
+        // A seal would end a restore.
+        if (final && isClosedToWriters(ref.topic) && ref.topic.config.origin === null)
+          await c.env.log.finalEnd(ref.topic, ref.partition)
         return c.env.direct.copies.bounds(ref, history)
       })
       return c.json({ partitions }, 200)

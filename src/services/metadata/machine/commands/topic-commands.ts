@@ -21,6 +21,7 @@ import type { Tables } from '../tables/tables.ts'
 import { archivePayerOf, type TopicEntry } from '../tables/topic-table.ts'
 import { configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
 import { defineCommand, FIELD, type ControllerView } from './definition.ts'
+import { switchFlagOf } from './role-commands.ts'
 import { historyId } from './term-commands.ts'
 import {
   alterationProblem,
@@ -127,7 +128,15 @@ const createTopic = defineCommand({
     const problem = creationProblem(command, tables)
     if (problem !== undefined) return rejectWith(problem)
     const partitions = inLeaderOrder(newPartitions(0, command.partitions, tables), config, tables)
-    const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
+    const topic: Topic = {
+      id,
+      name,
+      config,
+      partitions,
+      createdAtMs,
+      revision: 1,
+      ...switchFlagOf(name, tables),
+    }
     const entry = { topic, createdBy: command.requestId, alteredBy: undefined }
     tables.topics.put(withCreator(entry, by, partitions.length))
     return doneWith({ created: true, topicId: id }, [

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { PartitionPlacement } from '../../../../base/topic.ts'
+import type { ClusterRole } from '../../../../base/standby.ts'
 import { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
@@ -35,6 +36,8 @@ interface ClusterEntry {
   readonly areDeletionsPaused?: boolean
   /** Absent until the cluster first uses an archive. */
   readonly claims?: ClaimState
+  /** Absent until the cluster first is a standby, or is closed for a switch. */
+  readonly role?: ClusterRole
 }
 
 /** A deleted topic that may still have files in the archive. */
