@@ -181,10 +181,19 @@ export class Standby {
     }
     const groups = await dataOf(api.GET('/v1/topics/{topic}/copy/groups', { params }))
     const schedules = await dataOf(api.GET('/v1/topics/{topic}/schedules', { params }))
+    // A coordinator moves a position past a gap when it gets to it, so only the next record counts.
+    const nextRecordOf = ({ partition, nextOffset }: { partition: number; nextOffset: number }): number => {
+      let offset = nextOffset
+      while (offset < allBounds[partition]!.end && !parts.has(`record ${partition}@${offset}`)) offset++
+      return offset
+    }
     // A group's progress has delays that count from the moment of its restore.
     parts.set(
       'groups',
-      groups.items.map(({ progress: _progress, ...group }) => group),
+      groups.items.map(({ progress: _progress, ...group }) => ({
+        ...group,
+        positions: group.positions.map(nextRecordOf),
+      })),
     )
     // The text of a problem can name the topic.
     parts.set(
