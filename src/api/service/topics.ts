@@ -27,10 +27,12 @@ import type { ClusterRole } from '../../base/standby.ts'
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
+import { matchesPattern } from '../../services/access/key-patterns.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 import { checkNewSchema } from './schemas/topic-schema.ts'
+import { switchRefusal, standbyRefusal } from '../../services/log/port/log.ts'
 
 // Topic lookups. Their errors reveal whether a topic exists, so authorize first. Only `findTopics` and the lists do that themselves.
 
@@ -107,7 +109,7 @@ async function findOrCreateUnknown(caller: Caller, name: string): Promise<Topic>
   checkName('topic', name)
   const topic = await caller.ports.topics.find(name)
   if (topic !== undefined) return topic
-  if (!mayAutoCreate(caller, name)) throw topicNotFound(caller, name)
+  if (!mayAutoCreate(caller, name)) throw refusalByRole(caller, name) ?? topicNotFound(caller, name)
   return autoCreate(caller, name, DEFAULT_SPEC)
 }
 
@@ -173,8 +175,21 @@ export function visibleTopicsNamed({ ports, principal }: Caller, names: readonly
     .flatMap((name) => first(name).filter((topic) => topic.name === name))
 }
 
-function mayAutoCreate({ options, principal }: Caller, name: string): boolean {
-  return options.autoCreateTopics && permits(principal.grants, 'manage', { topic: name })
+function mayAutoCreate(caller: Caller, name: string): boolean {
+  const { options, principal } = caller
+  return (
+    options.autoCreateTopics &&
+    permits(principal.grants, 'manage', { topic: name }) &&
+    refusalByRole(caller, name) === undefined
+  )
+}
+
+/** A producer that has the wrong one of two regions must neither get a receipt there, nor take a name that a follower needs. */
+function refusalByRole({ ports, options }: Caller, name: string): SynodError | undefined {
+  if (!options.autoCreateTopics) return undefined
+  const { standby, closedTopics = [] } = ports.topics.role()
+  if (standby !== undefined) return standbyRefusal(name)
+  return closedTopics.some((pattern) => matchesPattern(pattern, name)) ? switchRefusal(name) : undefined
 }
 
 function autoCreate(caller: Caller, name: string, spec: TopicSpec): Promise<Topic> {

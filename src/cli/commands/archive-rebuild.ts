@@ -12,8 +12,9 @@ import type { ClientOptions } from './options.ts'
 /** A broker takes up to two minutes to download or rewrite a file. */
 export const TRANSFER_TIMEOUT_MS = 130_000
 const MAYBE_NOT_LOST =
-  'If a folder is only not mounted, or you have a copy of the files, bring them back instead. '
-const RESUME = 'Deletions are paused, in case the old files turn up. To end that: synod archive resume'
+  'If the folder is merely unmounted, or you have a copy of the files, bring them back instead. '
+const RESUME =
+  'Deletions are paused, in case the old files turn up. When the rebuild is finished: synod archive resume'
 
 export interface RebuildOptions extends ClientOptions {
   readonly giveUp?: boolean

@@ -22,7 +22,7 @@ export function* checkRole({ standby: state, closedTopics }: ClusterRole): Gener
     yield warning(
       'cluster',
       `${closedTopics.includes('*') ? 'All topics' : `The topics ${closedTopics.join(', ')}`} are closed for a switch to another cluster.`,
-      'Promote the standby, or call off the switch with `synod backup create TARGET --reopen`.',
+      'Unless the standby is promoted already, promote it or call off the switch. To reuse this cluster, see docs/guides/second-region.md#failing-back.',
     )
   if (state === undefined) return
   const ageMs = standbyAgeMs(state, Date.now())

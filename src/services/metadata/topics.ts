@@ -189,8 +189,7 @@ export class TopicDirectory {
     await this.#checkAlteration(name, change)
   }
 
-  async role(): Promise<ClusterRole> {
-    await this.#calls.catchUp()
+  role(): ClusterRole {
     return this.#group.metadata.role
   }
 

@@ -14,13 +14,15 @@ import { startSite } from './backup-scene.ts'
 import { startStandbyScene } from './standby-scene.ts'
 import { createQueue, kafkaProducer, take, textsOf, WITH_KAFKA } from './work-chain.ts'
 
+const AUTO_CREATE = { autoCreateTopics: true }
 const isCopy = ({ method, path }: SeenRequest): boolean => method === 'POST' && path.includes('/copy?')
 
 test('a standby follows records, trims, partitions, settings and deletions, and its promotion needs no old block', async (t) => {
   const { source, standby, folder, first, follower, catchUp, backUpFrequently, promote, assertSame } =
-    await startStandbyScene(t)
+    await startStandbyScene(t, { flags: AUTO_CREATE })
   assert.equal(await follower.follow(), undefined)
-  await assert.rejects(standby.put('orders', { text: 'stray' }), /This cluster is a standby/)
+  for (const topic of ['orders', 'unknown'])
+    await assert.rejects(standby.put(topic, { text: 'stray' }), /This cluster is a standby/)
   for (const name of ['gone', 'reborn', 'trimmed']) await source.topic(name, 4)
   await createQueue(source, 'orders')
   await catchUp()
@@ -64,7 +66,9 @@ test('an erasure reaches the standby within an hour, and at once with a promotio
 })
 
 test('a planned switch waits for open transactions, can be called off, and opens only the topics that it has closed', async (t) => {
-  const { source, standby, backUp, catchUp, promote } = await startStandbyScene(t, WITH_KAFKA)
+  const { source, standby, backUp, catchUp, promote } = await startStandbyScene(t, {
+    flags: { ...WITH_KAFKA.flags, ...AUTO_CREATE },
+  })
   await source.topic('finished', 1)
   await source.direct('topic set finished closed=true')
   const open = await (await kafkaProducer(t, source, 'slow'))('undecided', 'orders')
@@ -79,8 +83,9 @@ test('a planned switch waits for open transactions, can be called off, and opens
   await assert.rejects(source.put('orders', { text: 'refused' }), /is closed/)
   await source.direct('topic set orders closed=false')
   await source.topic('created-meanwhile', 0)
-  for (const topic of ['orders', 'created-meanwhile'])
+  for (const topic of ['orders', 'created-meanwhile', 'unknown'])
     await assert.rejects(source.put(topic, { text: 'refused' }), /another cluster is taking over/)
+  assert.ok(!(await listTopicNames(source.cluster)).includes('unknown'))
   await assert.rejects(promote(), /A planned switch has begun/)
   await assert.rejects(backUp('--close', standby), /This cluster is a standby/)
   const early = await backUp()

@@ -185,10 +185,12 @@ async function takeBackup(target: string, options: CreateOptions, output: Output
   // With --close, this first backup shortens the pause, and finds most problems while producers can still write.
   const first = await run.withProgress(createBackup(job, options))
   const closes = options.close === true && first.omitted === undefined
-  const created = closes ? await run.withProgress(takeLastBackup(job, options)) : first
+  const created = closes ? await run.withProgress(takeLastBackup(job, options, first)) : first
   run.print(created, createdText(created, target, run.elapsedMs))
   if (closes)
-    run.note(sh`The topics are closed. Beside the standby, run: synod backup restore ${target} --promote`)
+    run.note(
+      sh`The topics are closed. Beside the standby, run: synod backup restore ${target} --promote --api-keys all`,
+    )
   else if (options.close === true) run.note('No topic was closed, because the backup is incomplete.')
   if (created.omitted !== undefined)
     throw new CommandError(EXIT.refused, omissionText(created.omitted), {
@@ -196,10 +198,15 @@ async function takeBackup(target: string, options: CreateOptions, output: Output
     })
 }
 
-async function takeLastBackup(job: BackupJob, options: CreateOptions): Promise<CreatedBackup> {
+async function takeLastBackup(
+  job: BackupJob,
+  options: CreateOptions,
+  first: CreatedBackup,
+): Promise<CreatedBackup> {
   try {
     const spec = { chosen: options.topics, waitMs: options.retryFor ?? RETRY_MS }
-    return await closeSource(job, spec, () => createBackup(job, { ...options, full: false }))
+    const last = await closeSource(job, spec, () => createBackup(job, { ...options, full: false }))
+    return { ...last, writtenBytes: first.writtenBytes + last.writtenBytes }
   } catch (error) {
     throw withAdvice(
       error,

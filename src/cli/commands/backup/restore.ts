@@ -92,6 +92,8 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
     )
   })
   print(outcome, access)
+  if (promotion !== undefined)
+    run.note('This cluster is promoted, and its topics are open. Point all clients at it.')
 }
 
 /** Chooses and announces the backup or the archive to restore. `series` has the related backups, the oldest first. */

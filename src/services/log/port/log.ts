@@ -218,14 +218,7 @@ export const NO_RECORD = -1
 /** Throws 'topic-read-only', 'topic-closed' or 'transactions-disabled' if the topic's settings forbid the append. */
 export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
   if (topic.config.origin !== null) {
-    if (isStandbyCopy(topic))
-      throw new SynodError(
-        'topic-read-only',
-        `This cluster is a standby, so topic '${topic.name}' accepts no records.`,
-        {
-          hint: 'Send them to the source. To replace the source, run: synod backup restore TARGET --promote',
-        },
-      )
+    if (isStandbyCopy(topic)) throw standbyRefusal(topic.name)
     throw new SynodError(
       'topic-read-only',
       `Topic '${topic.name}' is being restored from ${topic.config.origin}, and accepts no other records.`,
@@ -234,14 +227,7 @@ export function requireWritableTopic(topic: Topic, isTransactional: boolean): vo
       },
     )
   }
-  if (topic.isClosedForSwitch === true)
-    throw new SynodError(
-      'topic-closed',
-      `Topic '${topic.name}' is closed, because another cluster is taking over.`,
-      {
-        hint: 'Send the records there. To call off the switch, an operator runs: synod backup create TARGET --reopen',
-      },
-    )
+  if (topic.isClosedForSwitch === true) throw switchRefusal(topic.name)
   if (topic.config.closed) {
     throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
       hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
@@ -249,4 +235,24 @@ export function requireWritableTopic(topic: Topic, isTransactional: boolean): vo
   }
   if (isTransactional && !topic.config.transactions)
     throw new SynodError('transactions-disabled', `Topic '${topic.name}' takes no part in transactions.`)
+}
+
+export function standbyRefusal(topic: string): SynodError {
+  return new SynodError(
+    'topic-read-only',
+    `This cluster is a standby, so topic '${topic}' accepts no records.`,
+    {
+      hint: 'Send them to the source. To replace the source, an operator promotes this cluster. See /docs/second-region.',
+    },
+  )
+}
+
+export function switchRefusal(topic: string): SynodError {
+  return new SynodError(
+    'topic-closed',
+    `Topic '${topic}' is closed, because another cluster is taking over.`,
+    {
+      hint: 'Send the records there. To call off the switch, an operator runs: synod backup create TARGET --reopen',
+    },
+  )
 }

@@ -51,8 +51,8 @@ export interface Topics {
   checkAlter(name: string, change: TopicChange, by: Author): Promise<void>
   /** Waits until this broker knows all changes from before the call. Errors: 'no-leader', 'no-quorum'. */
   catchUp(): Promise<void>
-  /** Linearizable. Errors: 'no-leader', 'no-quorum'. */
-  role(): Promise<ClusterRole>
+  /** From this broker's metadata. */
+  role(): ClusterRole
   /** Closes and opens topics as `closedTopics` says. Errors: 'etag-mismatch', 'no-leader', 'no-quorum'. */
   setRole(role: ClusterRole, by: Author): Promise<void>
   /** Waits until the live brokers know all changes that this one knows, or for a few seconds. */

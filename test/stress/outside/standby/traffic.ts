@@ -171,7 +171,8 @@ export class Clients {
             batch.messages.map(({ value }) => String(value)),
           ),
       })
-      while (!this.#isStopping && crashes.length === 0) await sleep(PAUSE_MS)
+      // kafkajs spins forever if it is stopped while its brokers disappear, so a consumer of a lost cluster runs until it crashes.
+      while ((!this.#isStopping || this.#abort.signal.aborted) && crashes.length === 0) await sleep(PAUSE_MS)
       if (crashes[0] !== undefined) throw crashes[0]
     } finally {
       await consumer.disconnect()

@@ -54,7 +54,10 @@ export const ROLE_ENDPOINTS: readonly Endpoint[] = [
       responses: { 200: jsonResponse('The role.', roleSchema) },
       problems: ['replica-behind', ...UNREACHABLE],
     },
-    handle: async (c) => c.json(await c.env.direct.topics.role(), 200),
+    handle: async (c) => {
+      await c.env.direct.topics.catchUp()
+      return c.json(c.env.direct.topics.role(), 200)
+    },
   }),
   endpoint({
     route: {
