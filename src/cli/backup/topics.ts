@@ -7,6 +7,14 @@ import { isProblemWith } from '../client/errors.ts'
 import { takenError, type TopicToFill } from './restore-plan.ts'
 
 const TOPIC = '/v1/topics/{topic}'
+/** Another request has created, changed or deleted the topic first. */
+const RACE_CODES = [
+  'already-exists',
+  'topic-config-differs',
+  'etag-mismatch',
+  'topic-not-found',
+  'topic-deleted',
+]
 
 /** A topic's name at one moment. The changes take effect only if no other change came first. */
 interface TopicHandle {
@@ -38,8 +46,7 @@ export async function withTopic<Result>(
         remove: () => api.DELETE(TOPIC, { params, headers }),
       })
     } catch (error) {
-      if (!isProblemWith(error, 'already-exists', 'etag-mismatch', 'topic-not-found', 'topic-deleted'))
-        throw error
+      if (!isProblemWith(error, ...RACE_CODES)) throw error
     }
   }
 }
