@@ -130,8 +130,11 @@ export class Standby {
         )
         const plan = await promotion.plan()
         await sleep(random.pick([0, DELAY_MS_MAX]))
+        const isPinned = await promotion
+          .pin()
+          .catch((error: Error) => !isIncomplete(error) && Promise.reject(error))
         // The operator sometimes has to start again after the pin.
-        if (!(await promotion.pin()) || random.chance(0.2)) continue
+        if (!isPinned || random.chance(0.2)) continue
         throwFirst((await promotion.restore(this.#job, plan)).failed)
         return promotion.backup
       }

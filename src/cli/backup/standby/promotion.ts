@@ -97,7 +97,7 @@ export class Promotion {
     )
   }
 
-  /** Stops the follower, and fixes the backup. Returns false if it had to fix a newer one, which a new `choose` then finds. */
+  /** Stops the follower, and pins the backup. Returns false if it had to pin a newer one, which a new `choose` then finds. */
   async pin(): Promise<boolean> {
     const { cluster, store, reporter } = this.#job
     const { clusterId, state: seen, isNew } = this.#choice
@@ -107,9 +107,8 @@ export class Promotion {
       const { series, backup, copiedMs } = state
       this.#trustsCopies = await isBuiltOn(store, this.backup, backup)
       const isKept = this.#trustsCopies || this.#spec.backup !== undefined
-      return {
-        standby: { series, backup, copiedMs, pinned: state.pinned ?? (isKept ? this.backup.id : backup) },
-      }
+      const pinned = state.pinned ?? (isKept ? this.backup : await backupFor(this.#job, state, this.#spec)).id
+      return { standby: { series, backup, copiedMs, pinned } }
     })
     // A target that is read-only must not hold up a promotion.
     await writeSuccessor(store, { clusterId, promotedAt: new Date().toISOString() }).catch(
