@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { test } from 'node:test'
 import { duckdbQuery, sparkQuery } from '../../../src/base/display/archive-query.ts'
 import { within } from '../../support/eventually.ts'
 import { released } from '../../support/released.ts'
-import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startSite } from '../backup/backup-scene.ts'
 import { runHere } from '../run-command.ts'
@@ -71,7 +71,7 @@ test('synod topic files lists, queries, verifies and repairs an archive', async 
   await within(30_000, () => assert.deepEqual([existsSync(stray), existsSync(address)], [false, false]))
 })
 
-test('synod archive rebuild loses nothing of a folder that comes back, and gives records up only in a second run @long', async (t) => {
+test('synod archive rebuild loses nothing of a folder that comes back, and gives records up only in a second run', async (t) => {
   const target = join(tempDir(t), 'archive')
   const { direct: synod, topic, put, broker } = await startSite(t, 1, { 'archive.target': target })
   await assert.rejects(synod('archive rebuild'), /No topic has an archive/)

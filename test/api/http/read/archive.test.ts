@@ -148,11 +148,14 @@ test('no reader skips a file that is out of reach or missing, and all go on once
     assert.match(err, /with the offsets 0 to 2, is missing/)
   }
   assert.deepEqual(receiver.requests, [])
-  const { out } = await runHere(['webhook', 'show', 'orders', 'shop', '--url', url])
-  assert.match(
-    out.replaceAll(/\s+/g, ' '),
-    /Blocked.* Record 0@0 cannot be read.* archived file .* is missing/i,
-  )
+  // A broker reuses its list of failed reads for half a second, so the status may still name the missing marker.
+  await within(10_000, async () => {
+    const { out } = await runHere(['webhook', 'show', 'orders', 'shop', '--url', url])
+    assert.match(
+      out.replaceAll(/\s+/g, ' '),
+      /Blocked.* Record 0@0 cannot be read.* archived file .* is missing/i,
+    )
+  })
 
   writeFileSync(address, bytes)
   // A read can still join a download that began while the file was missing.
