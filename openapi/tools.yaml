@@ -3002,7 +3002,7 @@ paths:
       tags:
         - tools
       summary: Replace the role of the cluster
-      description: With an empty object, the cluster is no standby, and no topic is closed for a switch. Needs `admin`.
+      description: An empty object ends the standby role, and opens the topics that a switch has closed. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field

@@ -202,7 +202,7 @@ export interface paths {
         get: operations["getRole"];
         /**
          * Replace the role of the cluster
-         * @description With an empty object, the cluster is no standby, and no topic is closed for a switch. Needs `admin`.
+         * @description An empty object ends the standby role, and opens the topics that a switch has closed. Needs `admin`.
          */
         put: operations["setRole"];
         post?: never;

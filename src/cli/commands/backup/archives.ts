@@ -107,7 +107,7 @@ function rowOf(topic: SavedTopic): string[] {
   const latestMs = topic.partitions
     .flatMap(({ blocks }) => blocks)
     .reduce((most, block) => Math.max(most, block.latestMs), 0)
-  // A forged footer can give a number that is no time.
+  // A forged footer can contain an invalid timestamp.
   const newest = latestMs > 0 && latestMs < Date.UTC(9999) ? momentText(timeText(latestMs)) : '-'
   return [name, withCommas(partitionCount), bytesText(bytes), withCommas(recordCount), newest]
 }

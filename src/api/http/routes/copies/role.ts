@@ -67,7 +67,7 @@ export const ROLE_ENDPOINTS: readonly Endpoint[] = [
       tags: ['tools'],
       access: 'admin',
       summary: 'Replace the role of the cluster',
-      description: 'With an empty object, the cluster is no standby, and no topic is closed for a switch.',
+      description: 'An empty object ends the standby role, and opens the topics that a switch has closed.',
       request: { body: { content: json(roleSchema, {}), required: true } },
       responses: { 204: { description: 'Stored.' } },
       problems: [...INVALID_BODY, 'etag-mismatch', 'upgrade-unfinished', ...UNREACHABLE],
