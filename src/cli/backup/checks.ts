@@ -40,7 +40,7 @@ export function topicProblem({ name, config, partitions, terms }: SavedTopic): s
   const invalid = topicSettings.boundsProblem(config)
   if (invalid !== undefined) return `has an invalid ${invalid.field}`
   if (new Set(terms.map(({ id }) => id)).size < terms.length) return 'has two terms with the same id'
-  // A tenant can push its topic's offsets beyond the limit. That must fail this topic alone, not the whole backup.
+  // A topic that was restored close to the limit can grow beyond it. That must fail this topic alone, not the whole backup.
   if (partitions.some(({ end }) => end > COPY_OFFSET_MAX)) return 'has offsets beyond 2^47'
   const broken = partitions.findIndex((partition) => !isCovered(partition))
   return broken === -1 ? undefined : `has blocks that do not cover the offsets of partition ${broken}`

@@ -111,6 +111,21 @@ test('an invalid copy stores nothing, and its problem names the fault @long', as
   await api.get(`${copyPath('restored')}/bounds`).expect(fields({ end: 0 }))
 })
 
+test('only an administrator restores offsets from which a topic could outgrow a backup', async (t) => {
+  const { api, ports } = await openGateway(t)
+  await ports.topics.add('restored', 1, RESTORING)
+  const admin = (await api.post('/v1/api-keys').send({ name: 'root', grants: ['admin'] })).body
+  api.auth(admin.secret, { type: 'bearer' })
+  const tenant = (await api.post('/v1/api-keys').send({ name: 'shop', grants: ['manage:restored'] })).body
+  const startAt = (offset: number) => api.post(`${copyPath('restored')}?start=${offset}`)
+  const asTenant = (offset: number) => startAt(offset).auth(tenant.secret, { type: 'bearer' })
+  const [half, gap] = [COPY_OFFSET_MAX / 2, segment(0, COPY_OFFSET_MAX, [])]
+  await asTenant(half + 1).expect(problem('forbidden'))
+  await asTenant(0).type(COPY_TYPE).send(gap).expect(problem('forbidden'))
+  await asTenant(half).expect(fields({ nextOffset: half }))
+  await startAt(half + 1).expect(fields({ nextOffset: half + 1 }))
+})
+
 test('whatever a damaged copy stores can be read @long', async (t) => {
   const { api, call, ports, logged } = await openGateway(t)
   const topic = await ports.topics.add('restored', 1, { ...RESTORING, keyIndex: true })

@@ -10,6 +10,7 @@ import {
   COPY_OFFSET_MAX,
   COPY_SEGMENTS_MAX,
   COPY_TYPE,
+  segmentsOf,
 } from '../../../../services/log/port/copy.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
 import { findTopic } from '../../../service/topics.ts'
@@ -33,6 +34,8 @@ const topicIdParameter = topicIdSchema
 const PARTITION_LIST = /^\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?(?:,\d{1,3}(?:@[1-9]\d{0,14}-\d{1,10})?){0,63}$/
 /** Each lookup can read two entries from a disk. */
 const LOOKUPS_AT_ONCE = 8
+/** A tenant could otherwise restore up to the limit and append a record. No backup could save that topic, so no switch could finish. */
+const TENANT_OFFSET_MAX = COPY_OFFSET_MAX / 2
 const segments = z.string().openapi({ format: 'binary' })
 
 const boundsSchema = z
@@ -261,6 +264,8 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     handle: (c) =>
       whileWriting(c.env, c.env.body.length, async () => {
         const { start, before, topicId } = c.req.valid('query')
+        const end = Math.max(start ?? 0, segmentsOf(c.env.body, COPY_SEGMENTS_MAX).at(-1)?.next ?? 0)
+        if (end > TENANT_OFFSET_MAX) c.env.authorizeAgain({ rule: 'admin' })
         const input = {
           body: c.env.body,
           start,
