@@ -1,6 +1,7 @@
 // `synod archive rebuild`, which gets the archive going again after its files were lost.
 import type { Schemas } from 'synod-client/internal/tools-api'
 import { plural, withCommas } from '../../base/display/words.ts'
+import { totalOf } from '../backup/format.ts'
 import { getTopic, listTopicNames, whichCluster } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { confirmationNeeded } from '../client/deletions.ts'
@@ -46,13 +47,13 @@ export async function rebuildArchive(options: RebuildOptions, output: Output): P
     partitions.map(({ partition }) => ({ topic: name, partition })),
   )
   let outcomes = await rebuildAll(cluster, places, 'check')
-  const changes = yes && sum(outcomes, 'missingCount') > 0
+  const changes = yes && totalOf(outcomes, 'missingCount') > 0
   if (changes) {
     await dataOf(cluster.api.PATCH('/v1/archive', { body: { deletionsPaused: true } }))
     outcomes = await rebuildAll(cluster, outcomes, giveUp ? 'give-up' : 'rewrite')
   }
   output.line(options.json === true ? JSON.stringify({ partitions: outcomes }) : outcomesText(outcomes))
-  if (changes && giveUp) output.note(`Gave up ${plural(sum(outcomes, 'lostCount'), 'offset')}.`)
+  if (changes && giveUp) output.note(`Gave up ${plural(totalOf(outcomes, 'lostCount'), 'offset')}.`)
   if (changes || !isMarked) output.note(RESUME)
   if (outcomes.length > 0) await requireFinished(options, outcomes)
 }
@@ -65,7 +66,7 @@ async function requireFinished({ cluster, giveUp, yes }: RebuildOptions, outcome
     const message = `The rebuild has failed for ${plural(failed.length, 'partition')}. ${topic}/${partition}: ${problem}`
     throw new CommandError(EXIT.refused, message, { hint: 'Remove the cause, and repeat the command.' })
   }
-  const lostCount = sum(outcomes, 'lostCount')
+  const lostCount = totalOf(outcomes, 'lostCount')
   const lost = `the records at ${plural(lostCount, 'offset')}`
   if (yes !== true && giveUp === true)
     throw await confirmationNeeded(cluster, `give up ${lost}`, [], MAYBE_NOT_LOST)
@@ -120,7 +121,7 @@ async function rebuildAll(cluster: ClusterClient, places: readonly Place[], mode
       failure = { problem: error.message }
     }
     const { missingCount = 0, lostCount = 0 } = steps[0] ?? {}
-    const rewrittenCount = sum(steps, 'rewrittenCount')
+    const rewrittenCount = totalOf(steps, 'rewrittenCount')
     if (missingCount > 0 || failure !== undefined)
       outcomes.push({ topic, partition, missingCount, lostCount, rewrittenCount, ...failure })
   }
@@ -136,8 +137,4 @@ function outcomesText(outcomes: readonly Outcome[]): string {
     ),
   ])
   return table(['partition', 'missing files', 'written again', 'lost offsets'], rows)
-}
-
-function sum<Field extends string>(items: readonly Record<Field, number>[], field: Field): number {
-  return items.reduce((total, item) => total + item[field], 0)
 }

@@ -4,7 +4,8 @@ import type { Node } from '../../replication/node.ts'
 import type { Archiver } from './archive/archiver.ts'
 import { UNKNOWN_FILES_MAX } from './archive/file-upkeep.ts'
 import { fileNameOf, type ArchiveTarget } from './archive/target.ts'
-import { READ_TIMEOUT_MS, type PartitionLog } from './partition-log.ts'
+import type { PartitionLog } from './partition-log.ts'
+import { READ_TIMEOUT_MS } from './replica-choice.ts'
 import {
   archiveFolderOf,
   type ArchiveFile,

@@ -1,8 +1,8 @@
-import { hasCode, isChangeableRefusal, isLeaderless, SynodError, withSideEffects } from '../../base/errors.ts'
+import { isChangeableRefusal, isLeaderless, SynodError, withSideEffects } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Holder } from '../../base/pools/holder.ts'
-import type { BrokerId, GroupId } from '../../base/ids.ts'
+import type { BrokerId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import {
   isScan,
@@ -23,7 +23,6 @@ import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
 import { encodeBatch } from './records/record-batch.ts'
 import { encodeSent } from './records/packing.ts'
-import { isDamagedHere } from '../../replication/replica/serve.ts'
 import { withStartDeadline, type Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
 import type { AppendCompressor } from './append-compressor.ts'
@@ -34,21 +33,21 @@ import type { Erased, Erasure } from './compaction/round.ts'
 import type { DroppedRange } from './records/compaction-steps.ts'
 import { Partition } from './replica/partition.ts'
 import { archivedTimeOf, defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
+import { mayAskOthers, READ_TIMEOUT_MS, ReplicaChoice } from './replica-choice.ts'
 import { scanFieldsOf } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
 import { SharedWaits } from './shared-waits.ts'
 
-/** How long another broker may take for a read, on top of the read's own `waitMs`. */
-export const READ_TIMEOUT_MS = 5_000
 /** Short, because a page of a closed topic waits this long for a partition without a leader. */
 const SEAL_TIMEOUT_MS = 1_500
 /** What `batchAt` loads on a miss. */
 const PAGE: ReadLimits = { recordsMax: 1_000, bytesMax: 256 * 1024 }
 
-/** Chooses the replica for each append and read: the local one, the leader, or another one if a disk is damaged. */
+/** Appends to and reads from any partition, wherever its replicas are. */
 export class PartitionLog implements Log {
   readonly #registry: Registry
   readonly #router: Router
+  readonly #replicas: ReplicaChoice
   readonly #metadata: Placements
   readonly #traffic: Traffic
   readonly #clock: Clock
@@ -78,6 +77,7 @@ export class PartitionLog implements Log {
     this.#scanner = scanner
     this.#registry = registry
     this.#router = router
+    this.#replicas = new ReplicaChoice(registry, router)
     this.#metadata = metadata
     this.#traffic = traffic
     this.#clock = clock
@@ -151,7 +151,7 @@ export class PartitionLog implements Log {
     const placement = placementOf(topic, partition)
     const needed = neededEnd(fromOffset, freshness)
     try {
-      return await this.#nearest(placement.group, needed, freshness, {
+      return await this.#replicas.nearest(placement.group, needed, freshness, {
         needsEnd: false,
         isUncommitted,
         here: (local) => this.#readHere(local, request),
@@ -159,8 +159,9 @@ export class PartitionLog implements Log {
       })
     } catch (error) {
       payForFailedRead(request.holder, error)
-      if (this.#needsLeader(error, placement, freshness)) return this.#readAtLeader({ ...request, waitMs: 0 })
-      if (!isUnreadable(error) || !isLocal(freshness)) throw error
+      if (this.#replicas.needsLeader(error, placement, freshness))
+        return this.#readAtLeader({ ...request, waitMs: 0 })
+      if (!mayAskOthers(error, freshness)) throw error
       const anywhere = {
         fromOffset,
         recordsMax,
@@ -171,7 +172,7 @@ export class PartitionLog implements Log {
         isUncommitted,
         ...scanFieldsOf(request),
       }
-      for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
+      for await (const read of this.#replicas.askOthers(placement, this.#calls.read, anywhere))
         if (read.nextOffset !== fromOffset && readableEnd(read, isUncommitted) >= needed) return read
       throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
     }
@@ -240,23 +241,28 @@ export class PartitionLog implements Log {
     const isUncommitted = position.kind === 'end' || (position.kind === 'timestamp' && position.isUncommitted)
     const anywhere = { position, freshness, isAnyReplica: true, isUncommitted, holder }
     try {
-      const [offset, downloadedBytes] = await this.#nearest(group, neededEnd(0, freshness), freshness, {
-        needsEnd: dependsOnEnd(position),
-        isUncommitted,
-        here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
-        atLeader: () =>
-          this.atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
-            holder,
-          }),
-      })
+      const [offset, downloadedBytes] = await this.#replicas.nearest(
+        group,
+        neededEnd(0, freshness),
+        freshness,
+        {
+          needsEnd: dependsOnEnd(position),
+          isUncommitted,
+          here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
+          atLeader: () =>
+            this.atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
+              holder,
+            }),
+        },
+      )
       holder?.payForDownload?.(downloadedBytes)
       return offset
     } catch (error) {
       payForFailedRead(holder, error)
-      if (this.#needsLeader(error, placement, freshness))
+      if (this.#replicas.needsLeader(error, placement, freshness))
         return this.resolve(topic, partition, position, { ...freshness, consistency: 'leader' }, holder)
-      if (!isUnreadable(error) || !isLocal(freshness)) throw error
-      for await (const [offset] of this.#askOthers(placement, resolve, anywhere)) return offset
+      if (!mayAskOthers(error, freshness)) throw error
+      for await (const [offset] of this.#replicas.askOthers(placement, resolve, anywhere)) return offset
       throw error
     }
   }
@@ -311,46 +317,6 @@ export class PartitionLog implements Log {
     return this.atLeader(topic, partition, this.#calls.dropped, null, READ_TIMEOUT_MS)
   }
 
-  /**
-   * Runs a read at the local replica if that is caught up and has all offsets below `needed`, and otherwise at the leader. If there is no
-   * leader, a lagging replica may serve the records that it has, but may not report where the log ends.
-   */
-  #nearest<Reply>(
-    group: GroupId,
-    needed: number,
-    freshness: Freshness | undefined,
-    ask: {
-      needsEnd: boolean
-      isUncommitted: boolean | undefined
-      here(local: Partition): Promise<Reply>
-      atLeader(): Promise<Reply>
-    },
-  ): Promise<Reply> {
-    if (!isLocal(freshness)) return ask.atLeader()
-    const local = this.#localWith(group, needed, ask.isUncommitted)
-    if (local !== undefined && mayAnswerForLeader(local, this.#router)) return ask.here(local)
-    return ask.atLeader().catch((error: unknown) => {
-      if (!isLeaderless(error)) throw error
-      const lagging = this.#localWith(group, needed, ask.isUncommitted)
-      if (lagging !== undefined && (lagging.isCurrent || !ask.needsEnd)) return ask.here(lagging)
-      throw freshness?.afterOffset === undefined ? error : replicaBehind(freshness.afterOffset, error)
-    })
-  }
-
-  /** Whether a follower has missed a file of the archive. Only the leader can tell that it has not just been replaced. */
-  #needsLeader(error: unknown, { group }: PartitionPlacement, freshness: Freshness | undefined): boolean {
-    return (
-      hasCode(error, 'archive-damaged') &&
-      isLocal(freshness) &&
-      this.#registry.replica(group)?.isLeader === false
-    )
-  }
-
-  #localWith(group: GroupId, needed: number, isUncommitted: boolean | undefined): Partition | undefined {
-    const local = this.#registry.get(group, Partition)
-    return local !== undefined && needed <= readableEnd(local, isUncommitted) ? local : undefined
-  }
-
   #readAtLeader(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, isUncommitted } = request
     const call = {
@@ -381,23 +347,6 @@ export class PartitionLog implements Log {
     return reading.then((read) =>
       this.#router.reachesLeader(local.group) ? read : { ...read, isLeaderless: true },
     )
-  }
-
-  /** Asks the other replicas one at a time, and skips those that fail. */
-  async *#askOthers<Request, Reply>(
-    placement: PartitionPlacement,
-    call: Call<Request, Reply>,
-    request: Request,
-  ): AsyncGenerator<Reply> {
-    const { calls } = this.#router
-    for (const broker of this.#router.replicasOf(placement)) {
-      if (broker === calls.self) continue
-      const reply = await calls.ask(broker, call, request, {
-        group: placement.group,
-        timeoutMs: READ_TIMEOUT_MS,
-      })
-      if (reply !== undefined) yield reply
-    }
   }
 
   /** Runs a call at the partition's leader. Throws 'topic-deleted' if the topic no longer exists. */
@@ -433,31 +382,9 @@ export class PartitionLog implements Log {
   }
 }
 
-/** Whether the local replica may answer for the leader. A follower that is cut off may miss new records. */
-export function mayAnswerForLeader(local: Partition, router: Router): boolean {
-  return local.isCurrent && !router.isCutOff(local.group)
-}
-
 /** The partition's placement according to `topic`. It may be stale, which is harmless: the router knows where a partition has moved. */
 function placementOf(topic: Topic, partition: number): PartitionPlacement {
   const placement = topic.partitions[partition]
   invariant(placement?.partition === partition, 'The partition exists in the topic.', partition)
   return placement
-}
-
-function isLocal(freshness: Freshness | undefined): boolean {
-  return freshness === undefined || freshness.consistency === 'local'
-}
-
-/** The disk of this broker, or of the leader that it asked, is damaged. */
-function isUnreadable(error: unknown): boolean {
-  return isDamagedHere(error) || (error instanceof SynodError && error.code === 'replica-damaged')
-}
-
-function replicaBehind(afterOffset: number, cause: unknown): SynodError {
-  return new SynodError(
-    'replica-behind',
-    `This broker does not have the record at offset ${afterOffset} yet, and reaches no leader.`,
-    { hint: 'Retry in a moment, or ask another broker.', retryAfterMs: 1_000, cause },
-  )
 }

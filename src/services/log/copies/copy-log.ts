@@ -3,7 +3,8 @@ import { turnOf } from '../../../base/pools/holder.ts'
 import { outOfRange } from '../../../replication/errors.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { OwnWritesLog } from '../own-writes.ts'
-import { READ_TIMEOUT_MS, type PartitionLog } from '../partition-log.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import { READ_TIMEOUT_MS } from '../replica-choice.ts'
 import {
   COPY_SEGMENTS_MAX,
   requireRestoring,

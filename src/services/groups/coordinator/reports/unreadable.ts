@@ -1,6 +1,6 @@
 // Finds the record that holds up a group because no broker can read it.
 import type { FailedRead } from '../../../log/archive/failed-reads.ts'
-import { READ_TIMEOUT_MS } from '../../../log/partition-log.ts'
+import { READ_TIMEOUT_MS } from '../../../log/replica-choice.ts'
 import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
