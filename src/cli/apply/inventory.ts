@@ -12,6 +12,13 @@ export interface EntryName {
   readonly name: string
 }
 
+/** As the output and the file's `keep` name an entry. */
+export function entryTitle({ kind, topic, name }: EntryName): string {
+  return `${kind} ${topic === undefined ? '' : `${topic}/`}${name}`
+}
+
+export const ALL_TOPICS: EntryName = { kind: 'topic', name: '*' }
+
 const SAVES_AT_ONCE = 8
 
 const scopeOf = ({ kind, topic = '', name }: EntryName): string => (kind === 'topic' ? name : topic)
@@ -21,7 +28,10 @@ const pathOf = ({ kind, name }: EntryName, ...field: string[]): string =>
 
 /** The inventory of one file. An entry stays in it until it is pruned, even if runs without --prune come between. */
 export class FileInventory {
+  /** The items of `keep` that have prevented a deletion. */
+  readonly spared = new Set<string>()
   readonly #name: string
+  readonly #keep: ReadonlySet<string>
   /** By topic, or '' for the API keys and issuers: the paths of this file before the run, and those of all other files. */
   readonly #stored = new Map<
     string,
@@ -30,8 +40,13 @@ export class FileInventory {
   /** The same keys: the new paths of each entry that this run declares or gives up. */
   readonly #changed = new Map<string, Map<string, readonly string[]>>()
 
-  private constructor(name: string, all: readonly Omit<ScopedInventories, 'bytes'>[]) {
+  private constructor(
+    name: string,
+    keep: readonly string[],
+    all: readonly Omit<ScopedInventories, 'bytes'>[],
+  ) {
     this.#name = name
+    this.#keep = new Set(keep)
     for (const { topic, inventories } of all) {
       const pathsOf = (isOwn: boolean) =>
         new Set(inventories.flatMap((each) => ((each.name === name) === isOwn ? each.paths : [])))
@@ -39,9 +54,13 @@ export class FileInventory {
     }
   }
 
-  static async read({ api }: ClusterClient, name: string): Promise<FileInventory> {
+  static async read(
+    { api }: ClusterClient,
+    name: string,
+    keep: readonly string[] = [],
+  ): Promise<FileInventory> {
     const all = await allItems((query) => dataOf(api.GET('/v1/inventories', { params: { query } })))
-    return new FileInventory(name, all)
+    return new FileInventory(name, keep, all)
   }
 
   /** Notes the fields that the file gives an entry. Returns the test for a field that the file has dropped, and that no other file declares. */
@@ -56,8 +75,17 @@ export class FileInventory {
     return stored !== undefined && stored.own.has(path) && !stored.others.has(path)
   }
 
+  /** Whether `keep` protects the entry. It then stays in the inventory, so that a later run can prune it. */
+  spares(entry: EntryName): boolean {
+    const titles = (entry.kind === 'topic' ? [entry, ALL_TOPICS] : [entry]).map(entryTitle)
+    const item = titles.find((title) => this.#keep.has(title))
+    if (item !== undefined && this.ownsAlone(entry)) this.spared.add(item)
+    return item !== undefined
+  }
+
   /** For --prune: removes an entry from the inventory, and returns whether to delete it. The last file that gives it up does. */
   giveUp(entry: EntryName): boolean {
+    if (this.spares(entry)) return false
     this.#set(entry, [])
     return this.ownsAlone(entry)
   }

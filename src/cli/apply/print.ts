@@ -23,7 +23,6 @@ import {
   existingSchedules,
   existingTopics,
   isExpired,
-  isPrintable,
   READS_AT_ONCE,
   sectionOf,
   TOPIC_DEFAULTS,
@@ -32,9 +31,14 @@ import {
   withSettings,
 } from './state.ts'
 import { escapeVariables } from './file.ts'
+import { ALL_TOPICS, entryTitle, type EntryName } from './inventory.ts'
 
 const HEAD = ` yaml-language-server: $schema=synod.schema.json
  For that file: synod apply --schema > synod.schema.json`
+const DEPTH_MAX = 100
+
+/** Leaves an entry out of the file, and lists it in `keep`, so that --prune does not take its absence for a removal. */
+type OmitEntry = (entry: EntryName, reason: string) => []
 
 /** Prints what the caller may see and manage, without defaults and without secrets. */
 export async function printDeclaration(
@@ -43,18 +47,21 @@ export async function printDeclaration(
   output: Output,
 ): Promise<void> {
   const { grants } = await dataOf(cluster.api.GET('/v1/whoami'))
-  const all = [...(await existingTopics(cluster)).values()]
-  const own = all.filter(
-    ({ name, config }) => config.origin === null && permits(grants, 'send-out', { topic: name }),
-  )
-  const omitted = all.filter((topic) => !own.includes(topic)).map(({ name }) => name)
-  if (omitted.length > 0)
-    output.note(
-      `The file omits topics that are being restored, or for which you lack read or manage: ${namesText(omitted)}.`,
-    )
+  const omitted: { title: string; reason: string }[] = []
+  const omit: OmitEntry = (entry, reason) => {
+    omitted.push({ title: entryTitle(entry), reason })
+    return []
+  }
+  const own = [...(await existingTopics(cluster)).values()].flatMap((topic) => {
+    const entry = { kind: 'topic', name: topic.name } as const
+    if (topic.config.origin !== null) return omit(entry, 'A restore is not finished.')
+    return permits(grants, 'send-out', { topic: topic.name })
+      ? topic
+      : omit(entry, 'You lack read or manage.')
+  })
   const webhooks = groupBy(await allWebhooks(cluster), ({ topic }) => topic)
   const topics = await mapConcurrently(own, READS_AT_ONCE, async (topic) => {
-    return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [], output)] as const
+    return [topic.name, await topicEntry(cluster, topic, webhooks.get(topic.name) ?? [], omit)] as const
   })
   if (
     own.some(({ name }) =>
@@ -64,10 +71,15 @@ export async function printDeclaration(
     output.note(
       'The file has the whole URLs of webhooks. If a path or query is a secret, replace it with a variable, as in ${SHOP_TOKEN}.',
     )
-  const content = {
-    topics: sectionOf(topics),
-    ...(permits(grants, 'admin') && (await accessSections(cluster, output))),
-  }
+  const access = permits(grants, 'admin') && (await accessSections(cluster, omit))
+  for (const [reason, entries] of groupBy(omitted, (each) => each.reason))
+    output.note(
+      printable(`The file omits ${namesText(entries.map(({ title }) => `the ${title}`))}. ${reason}`),
+    )
+  const keep = omitted.map(({ title }) => title).sort()
+  // The caller cannot name the topics that it does not see, and someone who sees them may apply the file.
+  if (!permits(grants, 'see-topic', { topic: ALL_TOPICS.name })) keep.push(entryTitle(ALL_TOPICS))
+  const content = { ...(keep.length > 0 && { keep }), topics: sectionOf(topics), ...access }
   output.line(withEscapes(isJson ? stringifyJson(content) : yamlOf(content)))
 }
 
@@ -106,21 +118,17 @@ async function topicEntry(
   cluster: ClusterClient,
   topic: Schemas['TopicSummary'],
   webhooks: readonly Schemas['Webhook'][],
-  output: Output,
+  omit: OmitEntry,
 ) {
   const groups = [...(await existingGroups(cluster, topic.name))].map(
     ([name, { mode, selection, config = {} }]) =>
       [name, { mode, selection, config: beyondDefaults(config, defaultGroupConfig(mode)) }] as const,
   )
-  const omit = (what: string, reason: string): [] => {
-    output.note(printable(`The file omits the ${what} of ${topic.name}. ${reason}`))
-    return []
-  }
   const hooks = webhooks.flatMap((webhook) => {
     const { name, url, headerNames, selection, verdict } = webhook
-    // A tenant can delete a webhook's group. A group that is only unreachable fails the command, or --prune would delete its webhook later.
+    // A tenant can delete a webhook's group. A group that is only unreachable fails the command, because a retry can print it.
     if (webhook.config === undefined && verdict.state === 'blocked')
-      return omit(`webhook ${name}`, verdict.message)
+      return omit({ kind: 'webhook', topic: topic.name, name }, verdict.message)
     const { config } = withSettings(webhook)
     const headers = sectionOf(headerNames.map((header) => [header, `\${${variableOf(webhook, header)}}`]))
     return [
@@ -133,7 +141,10 @@ async function topicEntry(
   const schedules = [...(await existingSchedules(cluster, topic.name))].flatMap((entry) =>
     isPrintable(entry[1])
       ? [entry]
-      : omit(`schedule ${entry[0]}`, 'Its value is nested too deeply, or has a number that would change.'),
+      : omit(
+          { kind: 'schedule', topic: topic.name, name: entry[0] },
+          'Its value is nested too deeply, or has a number that would change.',
+        ),
   )
   return {
     partitions: topic.partitionCount,
@@ -144,14 +155,14 @@ async function topicEntry(
   }
 }
 
-async function accessSections(cluster: ClusterClient, output: Output) {
+async function accessSections(cluster: ClusterClient, omit: OmitEntry) {
   const issuers = [...(await existingIssuers(cluster))].map(
     ([name, issuer]) => [name, beyondDefaults(issuer, { algorithms: ALGORITHMS, blocked: [] })] as const,
   )
-  const live = (await listApiKeys(cluster)).filter(
-    (key) => !isExpired(key) && (key.id !== ANONYMOUS || key.grants.length > 0),
-  )
-  const keys = [...groupBy(live, ({ name }) => name)].flatMap(([name, named]) => {
+  const all = (await listApiKeys(cluster)).filter((key) => key.id !== ANONYMOUS || key.grants.length > 0)
+  const keys = [...groupBy(all, ({ name }) => name)].flatMap(([name, withExpired]) => {
+    const named = withExpired.filter((key) => !isExpired(key))
+    if (named.length === 0) return omit({ kind: 'api-key', name }, 'A file cannot create an expired key.')
     const { grants, limits, expiresAt } = named[0]!
     if (areAlike(named))
       return [
@@ -164,8 +175,7 @@ async function accessSections(cluster: ClusterClient, output: Output) {
           },
         ] as const,
       ]
-    output.note(`The file omits the API keys named ${name}, because their rights differ. Rename all but one.`)
-    return []
+    return omit({ kind: 'api-key', name }, 'Keys with different rights share a name. Rename all but one.')
   })
   return { issuers: sectionOf(issuers), apiKeys: sectionOf(keys) }
 }
@@ -178,4 +188,11 @@ function beyondDefaults(fields: object, defaults: Section<unknown>): Section<unk
         [name, typeof value === 'number' ? amountText(name, value) : value] as const,
     )
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
+}
+
+/** Whether a file can hold the value. JSON has no exact form for 1e999 and -0, and the parser of YAML recurses. */
+function isPrintable(value: unknown, depth = 0): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  if (typeof value !== 'object' || value === null) return true
+  return depth < DEPTH_MAX && Object.values(value).every((each) => isPrintable(each, depth + 1))
 }

@@ -42,7 +42,7 @@ export async function applyFile(
   const file = new DeclarationFile(name)
   const caller = await dataOf(cluster.api.GET('/v1/whoami'))
   const declaration = file.read(await declarationShape(cluster))
-  const inventory = await FileInventory.read(cluster, declaration.name ?? defaultName(name))
+  const inventory = await FileInventory.read(cluster, declaration.name ?? defaultName(name), declaration.keep)
   const planning: Planning = { ...options, caller, file, inventory, notes: [] }
   const { steps, firstAdmin } = await plan(planning, declaration)
   await mapConcurrently(steps, READS_AT_ONCE, (step) => checkStep(step, planning))
@@ -78,6 +78,10 @@ export async function applyFile(
   if (firstAdmin !== undefined && !isShownOnly)
     planning.notes.push(
       `The cluster now needs credentials. For the next run, set SYNOD_API_KEY to the secret of ${firstAdmin.name}.`,
+    )
+  if (inventory.spared.size > 0)
+    planning.notes.push(
+      `--prune keeps what the file lists below keep: ${namesText([...inventory.spared])}. To delete it, remove it there.`,
     )
   for (const note of new Set(planning.notes)) output.note(printable(note))
   if (isUnconfirmed && !dryRun) {

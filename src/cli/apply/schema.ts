@@ -23,6 +23,7 @@ export type DeclaredTopic = Schemas['TopicSpec'] & {
 
 export interface Declaration {
   readonly name?: string
+  readonly keep?: readonly string[]
   readonly topics?: Section<DeclaredTopic>
   readonly issuers?: Section<Schemas['IssuerSpec']>
   readonly apiKeys?: Section<DeclaredKey>
@@ -59,6 +60,12 @@ const TOPIC_SCHEMA: Shape = {
   description:
     "A JSON Schema for the values of new records, or the name of a file with one, as in '@order.json'.",
 }
+const KEPT_ENTRY: Shape = {
+  type: 'string',
+  pattern: '^(?:topic [*]|(?:topic|issuer|api-key) [^*]+|(?:group|webhook|schedule) [^/*]+/.+)$',
+  description:
+    'Give a kind and a name, as in `topic orders` or `webhook orders/shop`. `topic *` means all topics.',
+}
 const SECRET: Shape = {
   type: 'string',
   pattern: VARIABLE.source,
@@ -93,6 +100,7 @@ export async function declarationShape(cluster: ClusterClient): Promise<Shape> {
         pattern: INVENTORY_NAME.source,
         description: `The name under which the cluster remembers what this file has declared. ${INVENTORY_NAME_HINT}`,
       },
+      keep: { type: 'array', items: KEPT_ENTRY, description: 'The entries that --prune does not delete.' },
       topics: section(edited(topic, sections), TOPIC_NAME, TOPIC_NAME_HINT),
       issuers: section(body('IssuerSpec'), ISSUER_NAME),
       apiKeys: section(edited(body('ApiKeySpec'), {}, ['name']), KEY_NAME),

@@ -21,7 +21,6 @@ export type ExistingGroup = Pick<Schemas['GroupSpec'], 'selection' | 'config'> &
 export type ExistingWebhook = Schemas['Webhook'] & Required<Pick<Schemas['Webhook'], 'config'>>
 
 export const READS_AT_ONCE = 8
-const DEPTH_MAX = 100
 const TOPIC = '/v1/topics/{topic}'
 
 export const TOPIC_DEFAULTS = without(DEFAULT_TOPIC_CONFIG, TOOL_SETTINGS)
@@ -40,13 +39,6 @@ export function sectionOf(entries: readonly (readonly [string, unknown])[]): Sec
 
 /** Parses JSON as the file is parsed, so that long integers compare exactly. */
 export const parseExactJson = parserOf({ bigints: true })
-
-/** Whether a file can hold the value. JSON has no exact form for 1e999 and -0, and the parser of YAML recurses. */
-export function isPrintable(value: unknown, depth = 0): boolean {
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
-  if (typeof value !== 'object' || value === null) return true
-  return depth < DEPTH_MAX && Object.values(value).every((each) => isPrintable(each, depth + 1))
-}
 
 export async function existingTopics(cluster: ClusterClient): Promise<Map<string, Schemas['TopicSummary']>> {
   const topics = await listTopics(cluster, '', { consistency: 'linearizable' })

@@ -11,7 +11,7 @@ import { outColors } from '../process/output.ts'
 import { printable } from '../process/text.ts'
 import type { DeclarationFile, EntryPath } from './file.ts'
 import type { Section } from './schema.ts'
-import type { EntryName, FileInventory } from './inventory.ts'
+import { entryTitle, type EntryName, type FileInventory } from './inventory.ts'
 
 export interface FieldChange {
   readonly field: string
@@ -98,10 +98,9 @@ export function settingsChange<Config extends object>(
   return { config: config as Config, changes: fieldChanges(before, config, 'config.') }
 }
 
-export function stepTitle({ kind, topic, name, id }: PlannedStep): string {
-  return printable(
-    `${kind} ${topic === undefined ? '' : `${topic}/`}${name}${id === undefined || id === name ? '' : ` (${id})`}`,
-  )
+export function stepTitle(step: PlannedStep): string {
+  const { name, id = name } = step
+  return printable(entryTitle(step) + (id === name ? '' : ` (${id})`))
 }
 
 export function stepText(step: PlannedStep): string {

@@ -232,7 +232,9 @@ async function deletions(
   steps: readonly PlannedStep[],
 ): Promise<PlannedStep[]> {
   const { cluster, inventory, notes } = planning
-  const extra = existing.filter(({ name }) => !Object.hasOwn(declared, name))
+  const extra = existing.filter(
+    ({ name }) => !Object.hasOwn(declared, name) && !inventory.spares({ kind: 'topic', name }),
+  )
   let rest = extra.filter(({ name }) => {
     const entry = { kind: 'topic', name } as const
     // A topic that is kept below stays in the inventory, so that a later run can prune it.

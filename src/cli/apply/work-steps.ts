@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import type { Schemas } from 'synod-client/api'
 import { stringifyJson } from 'synod-client/internal/exact-json'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
-import { sh } from '../../base/codec/shell-word.ts'
 import { permits } from '../../services/access/requirements.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import {
@@ -22,7 +21,6 @@ import type { DeclaredSchedule, DeclaredTopic } from './schema.ts'
 import {
   existingGroups,
   existingSchedules,
-  isPrintable,
   parseExactJson,
   sectionOf,
   WEBHOOK_DEFAULTS,
@@ -300,7 +298,7 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
     ]
   })
   if (isPruned(planning, declared.schedules))
-    for (const name of await prunedSchedules(planning))
+    for (const name of prunedNames(planning, 'schedule', await existingSchedules(cluster, topic)))
       steps.push({
         action: 'delete',
         kind: 'schedule',
@@ -312,19 +310,6 @@ export async function scheduleSteps(planning: TopicPlanning): Promise<PlannedSte
       })
   if (steps.length > 0) hasRight(planning, section, 'produce', { topic })
   return steps
-}
-
-/** A printed file omits a schedule that it cannot hold, so its absence does not mean that the user has removed it. */
-async function prunedSchedules(planning: TopicPlanning): Promise<string[]> {
-  const { cluster, topic, notes } = planning
-  const existing = await existingSchedules(cluster, topic)
-  return prunedNames(planning, 'schedule', existing).filter((name) => {
-    if (isPrintable(existing.get(name))) return true
-    notes.push(
-      sh`--prune keeps a schedule that --print omits. To delete it: synod schedule cancel ${topic} ${name}`,
-    )
-    return false
-  })
 }
 
 /** A schedule as a broker shows it after storing it. The broker decodes base64 that is UTF-8, and chooses a value's form by its content type. */

@@ -136,24 +136,12 @@ apiKeys:
     },
   )
 
-  await t.test('a schedule that --print omits is not pruned', async () => {
-    const schedule = "{ cron: '@yearly', value: 1 }"
-    await stepsOf(`topics: { orders: { schedules: { odd: ${schedule}, plain: ${schedule} } } }`, [], 'd.yaml')
-    await must('PUT', 'topics/orders/schedules/odd', '{"cron":"@yearly","value":1e999}')
-    assert.match((await run('--print')).err, /omits the schedule odd/)
-    const { err } = await apply('topics: { orders: { schedules: {} } }', PRUNE, 'd.yaml')
-    assert.equal((await send('GET', 'topics/orders/schedules/plain')).status, 404)
-    await must('GET', 'topics/orders/schedules/odd')
-    const suggested = /To delete it: synod (.*)/.exec(err)![1]!.split(' ')
-    assert.equal((await runHere([...suggested, '--url', url], env)).code, 0)
-  })
-
   await t.test(
     '--print omits a webhook whose group is deleted, and fails if that is only unreachable',
     async () => {
       await must('DELETE', `topics/orders/groups/${webhookGroup('other')}`)
       const printed = await run('--print')
-      assert.deepEqual([printed.code, /omits the webhook other/.test(printed.err)], [0, true])
+      assert.deepEqual([printed.code, /omits the webhook orders\/other/.test(printed.err)], [0, true])
       // A broker's two responses differ only in the verdict.
       const body = JSON.stringify(await must('GET', 'webhooks')).replace('"blocked"', '"unknown"')
       const proxy = await startFaultyProxy(t, url)
@@ -175,6 +163,41 @@ issuers: { corp: { kind: certificate, rules: [{ claim: cn, value: 1.10, grants: 
     ])
     assert.equal((await must('GET', 'issuers/corp')).rules[0].value, '1.10')
   })
+})
+
+test('whatever --print omits is not pruned, even later or by another caller', async (t) => {
+  const { url, env, must, newKey, apply, stepsOf } = await openScene(t)
+  await stepsOf(`
+topics:
+  unread:
+  unseen:
+  orders:
+    webhooks: { broken: &hook { url: '${RECEIVER}' }, sound: *hook }
+    schedules: { odd: &yearly { cron: '@yearly', value: 1 }, plain: *yearly }
+apiKeys: { twin: { grants: [observe] }, expired: { grants: [observe], expiresAt: '${new Date(Date.now() + 3_600_000).toISOString()}' } }`)
+  await must('PUT', 'topics/orders/schedules/odd', '{"cron":"@yearly","value":1e999}')
+  await must('DELETE', `topics/orders/groups/${webhookGroup('broken')}`)
+  await newKey('twin', 'operate')
+  const tenant = { SYNOD_API_KEY: await newKey('tenant', 'manage:unread', 'manage:orders', 'read:orders') }
+  const { out: partial } = await runHere(['apply', '--print', '--url', url], tenant)
+  assert.deepEqual(await stepsOf(partial, PRUNE), [])
+  assert.deepEqual(await stepsOf(partial.replace(', topic *', ''), PRUNE), ['delete topic unseen'])
+
+  // To the command, one key has expired.
+  const body = JSON.stringify(await must('GET', 'api-keys')).replace(/(?<="expiresAt":")\d{4}/, '2000')
+  const proxy = await startFaultyProxy(t, url)
+  proxy.fault = ({ path }) => (path.startsWith('/v1/api-keys') ? { status: 200, body } : undefined)
+  const { out: printed, err } = await runHere(['apply', '--print', '--url', proxy.url], env)
+  assert.match(err, /omits the schedule orders\/odd/)
+  await must('PUT', 'topics/orders/webhooks/broken', { url: RECEIVER })
+  assert.deepEqual(await stepsOf(printed, PRUNE), [])
+  assert.match((await apply(printed, PRUNE)).err, /below keep: .*webhook orders\/broken/)
+  assert.match((await apply('keep: [orders]')).err, /An item of keep is invalid/)
+  assert.deepEqual((await stepsOf(printed.replace(/^keep: .*/m, ''), PRUNE)).sort(), [
+    ...['expired', 'twin', 'twin'].map((name) => `delete api-key ${name}`),
+    'delete schedule odd',
+    'delete webhook broken',
+  ])
 })
 
 /** Texts that mean something to YAML, to the command, to JavaScript or to a terminal. */
