@@ -6,6 +6,8 @@ import { runSynod } from '../../../cli/run-synod.ts'
 import { within } from '../../../support/eventually.ts'
 import { folderBytes } from '../../../support/folder-bytes.ts'
 import { upTo } from '../../../support/lists.ts'
+import { startLocalBroker } from '../../../support/local-broker.ts'
+import type { Scope } from '../../../support/runner/scope.ts'
 import { call, json } from '../../../system/api.ts'
 import type { ChaosCluster } from '../../chaos/chaos-cluster.ts'
 import { withCluster } from '../cluster.ts'
@@ -20,6 +22,7 @@ const HASTY_BROKER = fileURLToPath(new URL('hasty-broker.js', import.meta.url))
 const STEPS = 4 * 20
 /** The S3 server is away from the first of these steps to the second. By then, the first records must have left the disks. */
 const OUTAGE = [48, 53]
+const TARGET = 's3://history/synod'
 const SAMPLE_MS = 250
 const ERASED = 'customer-42'
 
@@ -53,6 +56,7 @@ interface Scene extends Size {
   readonly cluster: ChaosCluster
   readonly orders: Orders
   readonly folder: string
+  readonly scope: Scope
 }
 
 export async function checkArchive(size: Size): Promise<CheckOutcome> {
@@ -60,14 +64,14 @@ export async function checkArchive(size: Size): Promise<CheckOutcome> {
   const options = {
     isDirect: true,
     hasKafkaPort: true,
-    flags: { '--archive-target': 's3://history/synod', '--archive-grace-ms': '5s' },
+    flags: { '--archive-target': TARGET, '--archive-grace-ms': '5s' },
     ...(!size.isFull && { main: HASTY_BROKER }),
   }
-  const sentence = await withMinio('history', (minio) =>
+  const sentence = await withMinio('history', (minio, scope) =>
     withCluster(async (cluster, folder) => {
       const orders = new Orders(cluster)
       try {
-        return await checkScene({ ...size, minio, cluster, orders, folder }, engines)
+        return await checkScene({ ...size, minio, cluster, orders, folder, scope }, engines)
       } finally {
         orders.close()
       }
@@ -92,8 +96,9 @@ async function checkScene(scene: Scene, engines: Record<string, Engine>): Promis
   await archiveAll(scene)
   for (const [name, engine] of Object.entries(engines))
     await step(name, () => checkEngine(scene, name, engine))
-  await step('erasing', () => erase(scene, engines['duckdb']!))
+  const kept = await step('erasing', () => erase(scene, engines['duckdb']!))
   assert.deepEqual([cluster.unexpectedEnds, cluster.brokenInvariants], [[], []])
+  await step('restoring', () => restoreFromArchive(scene, kept))
   const mib = (bytes: number) => `${Math.round(bytes / MIB)} MiB`
   return (
     `${receipts.length} records of over ${mib(orders.plainBytes)} with a local limit of ${mib(limitBytes)}. ` +
@@ -218,7 +223,8 @@ async function checkEngine(scene: Scene, name: string, engine: Engine): Promise<
     assert.match(output, new RegExp(`${country}\\W+${count}\\b`))
 }
 
-async function erase(scene: Scene, duckdb: Engine): Promise<void> {
+/** Returns the receipts of the remaining records. */
+async function erase(scene: Scene, duckdb: Engine): Promise<string[]> {
   const { orders, folder, cluster } = scene
   const kept = orders.receipts.filter((line) => !line.includes(`,${ERASED},`))
   assert.ok(kept.length < orders.receipts.length)
@@ -234,4 +240,19 @@ async function erase(scene: Scene, duckdb: Engine): Promise<void> {
   const { lines } = await duckdb(query, folder)
   assertSameRecords('The bucket', lines, kept)
   assertSameRecords('HTTP', await orders.readPages(cluster.urlOf(1)), kept)
+  return kept
+}
+
+/** The cluster is lost, and only its bucket is left. The command may only read it. */
+async function restoreFromArchive(
+  { cluster, minio, orders, scope }: Scene,
+  kept: readonly string[],
+): Promise<void> {
+  for (const id of cluster.ids) await cluster.end(id, 'SIGKILL')
+  const { publicUrl: url } = await startLocalBroker(scope)
+  const reader = { ...minio.variables, ...(await minio.variablesFor(['s3:GetObject', 's3:ListBucket'])) }
+  const args = ['backup', 'restore', TARGET, '--no-archive', '--url', url]
+  const { code, out, err } = await runSynod(args, reader)
+  assert.equal(code, 0, out + err)
+  assertSameRecords('The restored topic', await orders.readPages(url), kept)
 }
