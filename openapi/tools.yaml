@@ -2470,6 +2470,61 @@ components:
       required:
         - url
       additionalProperties: false
+    PlannedStart:
+      type: object
+      properties:
+        from:
+          type: string
+          description: Where the group would start.
+        partitions:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: How many partitions the topic will have by then.
+      required:
+        - from
+        - partitions
+      additionalProperties: false
+    Room:
+      type: object
+      properties:
+        groups:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further groups of the topic, including those of webhooks.
+          format: int64
+        partitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further partitions in the cluster.
+          format: int64
+        schemaBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further memory for the schemas of all topics.
+          format: int64
+        webhooks:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further webhooks in the cluster.
+          format: int64
+        ownWebhooks:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further webhooks that the caller can own.
+          format: int64
+        ownWebhookNames:
+          type: array
+          items:
+            type: string
+          description: The webhooks of the topic that already count as its own.
+      required:
+        - groups
   parameters:
     topic-path:
       schema:
@@ -2492,6 +2547,16 @@ components:
       required: true
       description: The partition number, starting at 0.
       name: partition
+      in: path
+    group-path:
+      schema:
+        type: string
+        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
+        description: The name of a consumer group, with at most 255 bytes.
+        example: mailer
+      required: true
+      description: The name of a consumer group, with at most 255 bytes.
+      name: group
       in: path
     pageToken-query:
       schema:
@@ -2518,16 +2583,6 @@ components:
       description: The request fails with `topic-deleted` unless the topic has this id.
       name: topicId
       in: query
-    group-path:
-      schema:
-        type: string
-        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
-        description: The name of a consumer group, with at most 255 bytes.
-        example: mailer
-      required: true
-      description: The name of a consumer group, with at most 255 bytes.
-      name: group
-      in: path
   headers:
     Synod-Cluster:
       schema:
@@ -3785,6 +3840,75 @@ paths:
       responses:
         "204":
           description: The broker has found no fault.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/groups/{group}/check-start:
+    post:
+      description: Changes nothing. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+      operationId: checkGroupStart
+      tags:
+        - tools
+      summary: Check whether a new group could start at a position
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - history-lost
+        - replica-behind
+        - replica-damaged
+        - archive-unavailable
+        - archive-damaged
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              from: 0@0
+              partitions: 3
+            schema:
+              $ref: "#/components/schemas/PlannedStart"
+      responses:
+        "204":
+          description: The broker has found no fault.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/room:
+    get:
+      operationId: getRoom
+      tags:
+        - tools
+      summary: Show what is left of the limits for a topic, its groups and its webhooks
+      description: The topic need not exist yet. Without `manage`, the response has only `groups`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      responses:
+        "200":
+          description: What is left of each limit.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Room"
         default:
           $ref: "#/components/responses/Problem"
   /openapi.json:

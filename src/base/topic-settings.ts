@@ -288,3 +288,10 @@ export function compactsMore(before: TopicConfig, after: TopicConfig): boolean {
   if (!isCompacted(cleanupOf(before))) return true
   return after.compactAfterMs < before.compactAfterMs || after.tombstoneMs < before.tombstoneMs
 }
+
+/** Estimates the memory of a parsed schema: its text, and 32 bytes for each member and element. */
+export function schemaBytes({ schema }: Pick<TopicConfig, 'schema'>): number {
+  if (schema === null) return 0
+  const text = JSON.stringify(schema)
+  return text.length + 32 * (text.match(/[,[{]/g)?.length ?? 0)
+}

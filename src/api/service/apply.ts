@@ -2,6 +2,8 @@
 import type { TopicSpec } from '../../base/topic.ts'
 import { permits } from '../../services/access/requirements.ts'
 import type { ScopedInventories } from '../../services/metadata/port/inventory.ts'
+import { WEBHOOK_LIMITS } from '../../services/metadata/port/webhook.ts'
+import { GROUP_LIMITS } from '../../services/groups/port/settings.ts'
 import type { Caller } from './caller.ts'
 import { changeTopic } from './topics.ts'
 
@@ -35,4 +37,22 @@ export async function checkTopicSpec(caller: Caller, name: string, spec: TopicSp
 /** Error: 'invalid-field' if the brokers would not send a webhook's requests to this URL. */
 export function checkReceiver({ ports, principal }: Caller, url: string): Promise<void> {
   return ports.webhooks.checkUrl(url, ports.access.ownerOf(principal))
+}
+
+/** What is left of the limits that a topic's entries count against. Only a caller that can use the cluster's room learns its size. */
+export async function roomAround({ ports, principal, meter }: Caller, name: string) {
+  const topic = await ports.topics.find(name, { linearizable: true })
+  const groups = topic === undefined ? GROUP_LIMITS.groupsPerTopic : await ports.groups.roomFor(topic)
+  if (!permits(principal.grants, 'manage', { topic: name })) return { groups }
+  const all = ports.webhooks.list()
+  meter.payScan(all.length)
+  const { group } = ports.access.ownerOf(principal)
+  const own = all.filter(({ owner }) => owner.group === group)
+  return {
+    groups,
+    ...ports.topics.room(),
+    webhooks: WEBHOOK_LIMITS.perCluster - all.length,
+    ownWebhooks: WEBHOOK_LIMITS.perOwner - own.length,
+    ownWebhookNames: own.flatMap((webhook) => (webhook.topic === name ? webhook.name : [])),
+  }
 }

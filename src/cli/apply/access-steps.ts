@@ -1,7 +1,8 @@
 // Compares the issuers and API keys of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { sh } from '../../base/codec/shell-word.ts'
-import { ALGORITHMS, JWK_MEMBERS, type IssuerSpec } from '../../services/access/issuers.ts'
+import { ALGORITHMS, issuerConflict, JWK_MEMBERS, type IssuerSpec } from '../../services/access/issuers.ts'
+import { KEYS_MAX } from '../../services/access/keys.ts'
 import { ANONYMOUS } from '../../services/access/principal.ts'
 import { ruleProblem } from '../../services/access/rule-check.ts'
 import { listApiKeys } from '../client/calls.ts'
@@ -11,6 +12,7 @@ import type { EntryPath } from './file.ts'
 import type { DeclaredKey, Section } from './schema.ts'
 import { areAlike, existingIssuers, isExpired, without } from './state.ts'
 import { fieldChanges, hasRight, ONLY_NEW, type PlannedStep, type Planning } from './step.ts'
+import { checkTotal } from './room.ts'
 
 type IssuerBody = Schemas['IssuerSpec']
 
@@ -23,6 +25,8 @@ export async function issuerSteps(planning: Planning, issuers: Section<IssuerBod
   const { cluster, file, caller, notes } = planning
   if (!hasRight(planning, ['issuers'], 'admin')) return []
   const existing = await existingIssuers(cluster)
+  // The issuers as each step will find them. Pruned ones are among them, because deletions come last.
+  let planned = [...existing].map(([name, issuer]) => ({ ...(issuer as IssuerSpec), name }))
   const steps = file.entries(['issuers'], issuers).flatMap(([name, declared, path]): PlannedStep[] => {
     const before = existing.get(name)
     const body = withUndeclared(planning, name, declared, before)
@@ -30,6 +34,10 @@ export async function issuerSteps(planning: Planning, issuers: Section<IssuerBod
     checkIssuer(planning, path, wanted)
     const changes = before === undefined ? fieldChanges({}, body) : fieldChanges(before, wanted)
     if (changes.length === 0) return []
+    const others = planned.filter((other) => other.name !== name)
+    const conflict = file.hasFaultIn(path) ? undefined : issuerConflict(wanted as IssuerSpec, others)
+    if (conflict === undefined) planned = [...others, { ...(wanted as IssuerSpec), name }]
+    else file.fault(path, conflict.detail, conflict.hint)
     const request = { params: { path: { issuer: name } }, headers: before ? {} : ONLY_NEW, body }
     const action = before === undefined ? 'create' : 'change'
     const check: PlannedStep['run'] = ({ api }) =>
@@ -154,6 +162,9 @@ export async function keySteps(planning: Planning, keys: Section<DeclaredKey>): 
       )
     return current.flatMap((key) => keyChange(key, declared, path, isDropped))
   })
+  const added = steps.filter(({ action }) => action === 'create')
+  const left = KEYS_MAX - existing.filter(({ id }) => id !== ANONYMOUS).length
+  checkTotal(planning, ['apiKeys'], [added.length], { unit: 'API key', left, of: 'cluster' })
   for (const key of planning.prune === true ? existing : []) {
     const { id, name } = key
     if (Object.hasOwn(keys, name)) continue

@@ -53,7 +53,7 @@ export async function applyFile(
   const reported: object[] = []
   const apiKeys: Record<string, string> = {}
   const report = (step: PlannedStep, secret?: string): void => {
-    const { run: _run, check: _check, path: _path, ...fields } = step
+    const { run: _run, check: _check, path: _path, takes: _takes, ...fields } = step
     reported.push({ ...fields, secret: options.showSecrets ? secret : undefined })
     if (json !== true) output.line(stepText(step) + secretText(step, secret, options))
   }

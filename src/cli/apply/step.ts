@@ -27,6 +27,8 @@ export interface PlannedStep extends EntryName {
   /** What the step destroys, in sentences. A step that has this field needs --yes. */
   readonly losses?: readonly string[]
   readonly path: EntryPath
+  /** What the step takes of the limits that it shares with others. A negative amount makes room. */
+  readonly takes?: Partial<Record<'partitions' | 'schemaBytes' | 'groups' | 'webhooks', number>>
   /** Has a broker look for the faults that only it can find. It changes nothing. */
   readonly check?: (cluster: ClusterClient) => Promise<unknown>
   /** Resolves with the body of the response. */

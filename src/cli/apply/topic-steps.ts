@@ -1,13 +1,11 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
-import { plural } from '../../base/display/words.ts'
-import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../base/topic-settings.ts'
+import { isCompacted, schemaBytes, TOPIC_SETTINGS, type TopicConfig } from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
   minInSyncProblem,
-  PARTITIONS_PER_CLUSTER_MAX,
   REPLICATION_FACTOR_DEFAULT,
 } from '../../base/topic.ts'
 import { permits } from '../../services/access/requirements.ts'
@@ -22,6 +20,7 @@ import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, typ
 import { futureTopic, type FutureTopic, withCheckedSchema } from './future-topic.ts'
 import { groupSteps, scheduleSteps, webhookSteps, type TopicPlanning } from './work-steps.ts'
 import { webhookGroup } from '../../services/groups/port/name.ts'
+import { checkRoom } from './room.ts'
 
 const TOPIC = '/v1/topics/{topic}'
 /** Settings that keep their values if the file drops them. Applications close topics, and the next run must not reopen those. */
@@ -48,7 +47,6 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
     return { topic, path, declared, before, ...topicChange(planning, topic, declared, before) }
   })
   const futures = new Map(checked.map(({ topic, future }) => [topic, future]))
-  checkPartitionTotal(planning, [...futures.values()], [...existing.values()])
   const takesDeadLetters = (name: string) => {
     const now = isFitForDeadLetters(existing.get(name))
     // A topic whose own entry has a fault causes no second one.
@@ -87,13 +85,18 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
         takesDeadLetters,
       }
       const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
+      const takes = {
+        partitions: future.addedCount,
+        schemaBytes: schemaBytes(future.config) - schemaBytes({ schema: before?.config.schema ?? null }),
+      }
       return {
-        own,
+        own: own.map((step) => ({ ...step, takes })),
         work: [await groupSteps(scope), await webhookSteps(scope, hooks), await scheduleSteps(scope)].flat(),
       }
     },
   )
   const steps = [...parts.flatMap(({ own }) => own), ...parts.flatMap(({ work }) => work)]
+  await checkRoom(planning, steps)
   return planning.prune === true
     ? [...steps, ...(await deletions(planning, topics, [...existing.values()], steps))]
     : steps
@@ -122,27 +125,6 @@ function topicChange(
       before?.partitionCount,
     ),
   }
-}
-
-/** A broker checks each topic by itself. Pruned topics make no room, because deletions come last. */
-function checkPartitionTotal(
-  { caller, file }: Planning,
-  futures: readonly FutureTopic[],
-  visible: readonly Schemas['TopicSummary'][],
-): void {
-  const added = futures.reduce((sum, { addedCount }) => sum + addedCount, 0)
-  const room = visible.reduce((left, { partitionCount }) => left - partitionCount, PARTITIONS_PER_CLUSTER_MAX)
-  const { partitions: allowed = Infinity } = caller.remaining
-  if (added <= Math.min(room, allowed)) return
-  const limit =
-    allowed < room
-      ? `${caller.name} may create only ${allowed} more`
-      : `the cluster has room for at most ${room}`
-  file.fault(
-    ['topics'],
-    `The file adds ${plural(added, 'partition')}, but ${limit}.`,
-    'Declare fewer, or delete topics first.',
-  )
 }
 
 function isFitForDeadLetters(topic: FutureTopic | Schemas['TopicSummary'] | undefined): boolean | undefined {

@@ -81,7 +81,10 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
       if (spec.selection !== undefined) hasRight(planning, path, 'read', { topic })
       const run: PlannedStep['run'] = ({ api }) =>
         dataOf(api.PUT(GROUP, { params, headers: ONLY_NEW, body: spec }))
-      return [{ ...step, action: 'create', changes: fieldChanges({}, spec), run }]
+      const check = startCheck(planning, name, spec.from)
+      return [
+        { ...step, action: 'create', changes: fieldChanges({}, spec), takes: { groups: 1 }, check, run },
+      ]
     }
     if (changes.length === 0) return []
     const copiesLetters = typeof spec.config?.deadLetterTopic === 'string'
@@ -108,6 +111,19 @@ export async function groupSteps(planning: TopicPlanning): Promise<PlannedStep[]
       run: ({ api }) => api.DELETE(GROUP, { params: { path: { topic, group: name } } }),
     })
   return steps
+}
+
+/** Has a broker check the offsets or the cursor in `from`. `checkStart` covers the partitions that do not exist yet. */
+function startCheck(
+  { topic, isNew, future }: TopicPlanning,
+  group: string,
+  from: string | undefined,
+): PlannedStep['run'] {
+  return async ({ api }) => {
+    if (from === undefined || isNew) return
+    const body = { from, partitions: future.partitionCount }
+    await api.POST(`${GROUP}/check-start`, { params: { path: { topic, group } }, body })
+  }
 }
 
 /** Checks the group of a worker or a webhook as a broker would, and returns the settings that must change. */
@@ -203,9 +219,12 @@ export async function webhookSteps(
       const { secret } = await dataOf(api.PUT(WEBHOOK, request))
       return spec.secret === undefined ? { secret } : {}
     }
-    const check: PlannedStep['run'] = ({ api }) =>
-      api.POST('/v1/topics/{topic}/check-webhook', { params: { path: { topic } }, body })
-    return [{ ...step, check, run }]
+    const check: PlannedStep['run'] = async (client) => {
+      await client.api.POST('/v1/topics/{topic}/check-webhook', { params: { path: { topic } }, body })
+      if (before === undefined) await startCheck(planning, webhookGroup(name), spec.from)(client)
+    }
+    const count = before === undefined ? 1 : 0
+    return [{ ...step, takes: { groups: count, webhooks: count }, check, run }]
   })
   for (const name of isPruned(planning, declared.webhooks) ? prunedNames(planning, 'webhook', existing) : [])
     steps.push({

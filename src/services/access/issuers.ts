@@ -2,7 +2,7 @@ import type { Grant } from './grants.ts'
 import type { Limits } from './principal.ts'
 import type { JwtIdentity } from './statement.ts'
 
-export const ISSUERS_MAX = 20
+const ISSUERS_MAX = 20
 export const RULES_MAX = 100
 export const BLOCKED_MAX = 1_000
 export const AUDIENCES_MAX = 20
@@ -113,4 +113,23 @@ export interface KeyStatus {
   readonly fetchedAtMs?: number | undefined
   /** Why the last fetch failed. */
   readonly problem?: string | undefined
+}
+
+/** Rejects an issuer beyond the limit, or one that accepts the same credentials as another: each must select exactly one issuer. */
+export function issuerConflict(issuer: IssuerSpec, others: readonly (IssuerSpec & Pick<Issuer, 'name'>)[]) {
+  const accepted = (each: IssuerSpec) =>
+    each.kind === 'jwt' ? `the JWTs of ${each.issuer}` : 'client certificates'
+  const twin = others.find((other) => accepted(other) === accepted(issuer))
+  if (twin !== undefined)
+    return {
+      code: 'invalid-config' as const,
+      detail: `The issuer '${twin.name}' already accepts ${accepted(twin)}.`,
+      hint: 'Add your rules to that issuer.',
+    }
+  if (others.length < ISSUERS_MAX) return undefined
+  return {
+    code: 'invalid-config' as const,
+    detail: `The cluster already has ${ISSUERS_MAX} issuers.`,
+    hint: 'Remove one that is no longer used.',
+  }
 }

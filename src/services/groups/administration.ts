@@ -115,6 +115,10 @@ export class Administration {
     return result
   }
 
+  roomFor(topic: GroupRef['topic']): Promise<number> {
+    return this.#creator.roomFor(topic.id)
+  }
+
   async find(ref: GroupRef): Promise<GroupInfo | undefined> {
     try {
       const group = await this.#shards.call(ref, this.#calls.find, groupKey(ref))

@@ -52,6 +52,18 @@ export class GroupCreator {
     return this.#shards.limited(all[shardIndex(command.topicId, all.length)]!, this.#calls.admit, command)
   }
 
+  async roomFor(topicId: string): Promise<number> {
+    return Math.max(0, await this.#headroom(topicId, await this.#shards.all()))
+  }
+
+  async #headroom(topicId: string, all: readonly PartitionPlacement[]): Promise<number> {
+    // A shard without a leader counts as empty, so that it does not block groups on other shards.
+    const counts = await Promise.all(
+      all.map((shard) => this.#shards.atShard(shard, this.#calls.count, topicId).catch(ignoreExpected)),
+    )
+    return counts.reduce<number>((left, own = 0) => left - own, GROUP_LIMITS.groupsPerTopic)
+  }
+
   async #admit(command: CreateCommand): Promise<Results['create']> {
     const { topicId } = command
     const all = await this.#shards.all()
@@ -65,14 +77,10 @@ export class GroupCreator {
 
   async #rounds(topicId: string, queue: Queued[], all: readonly PartitionPlacement[]): Promise<void> {
     const shards = this.#shards
-    const { count, create } = this.#calls
+    const { create } = this.#calls
     this.#queues.set(topicId, queue)
     while (queue.length > 0) {
-      // A shard without a leader counts as empty, so that it does not block groups on other shards.
-      const counts = await Promise.all(
-        all.map((shard) => shards.atShard(shard, count, topicId).catch(ignoreExpected)),
-      )
-      const headroom = counts.reduce<number>((left, own = 0) => left - own, GROUP_LIMITS.groupsPerTopic)
+      const headroom = await this.#headroom(topicId, all)
       if (headroom <= 0) for (const { reject } of queue.splice(0)) reject(tooManyGroups())
       const creating = queue
         .splice(0, Math.min(headroom, ROUND_CREATES_MAX))

@@ -18,6 +18,7 @@ import { errorAfterCommit, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import { historyId } from './machine/commands/term-commands.ts'
+import type { TopicRoom } from './port/topics.ts'
 
 /** The checks of a change that need I/O, and so cannot run when its command is applied. */
 type ChangeCheck = (before: Topic | undefined, change: Partial<TopicConfig>, by?: Author) => Promise<void>
@@ -187,6 +188,10 @@ export class TopicDirectory {
     rejectInternalTopic(name)
     await this.#calls.commit({ kind: 'dryRun', request: this.#alteration(name, change, undefined, by) })
     await this.#checkAlteration(name, change)
+  }
+
+  room(): TopicRoom {
+    return this.#group.metadata.topicRoom
   }
 
   role(): ClusterRole {

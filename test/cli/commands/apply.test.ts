@@ -6,8 +6,12 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 import { z } from 'zod'
 
+import { PARTITIONS_PER_CLUSTER_MAX } from '../../../src/base/topic.ts'
+import { KEYS_MAX } from '../../../src/services/access/keys.ts'
 import { checkedApi } from '../../api/http/support/open-gateway.ts'
+import { upTo } from '../../support/lists.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
+import { startFaultyProxy } from '../faulty-proxy.ts'
 import { runHere } from '../run-command.ts'
 
 const EXAMPLE = /```yaml\n([^]*?)```/
@@ -256,11 +260,101 @@ issuers:
     await api.get('/v1/topics/fresher').expect(404)
   })
 
+  await t.test('so do starts that an existing topic lacks', async () => {
+    await api.post('/v1/topics/fresh/records').send({ n: 1 }).expect(201)
+    const cursorOf = async (topic: string) => `cursor:${(await get(`topics/${topic}/records`)).cursor}`
+    const text = `topics:
+  fresh:
+    partitions: 2
+    groups:
+      fine: { from: '0@1,1@0' }
+      resumed: { from: '${await cursorOf('fresh')}' }
+      ahead: { from: 0@2 }
+      foreign: { from: '${await cursorOf('odd')}' }
+      garbled: { from: 'cursor:abc' }
+    webhooks:
+      ahead: { url: 'https://a.invalid', from: 0@2 }`
+    assert.deepEqual(
+      (await faultsOf(text)).map((fault) => parseInt(fault!)),
+      [7, 8, 9, 11],
+    )
+    assert.equal((await get('topics/fresh')).partitions.length, 1)
+  })
+
+  await t.test('so does each other limit that entries exceed only together', async () => {
+    const many = (count: number, entry: (index: number) => string) =>
+      `{ ${upTo(count)
+        .map((index) => `n${index}: ${entry(index)}`)
+        .join()} }`
+    const { schemaBytes, partitions, ...room } = await get('topics/orders/room')
+    assert.deepEqual(room, { groups: 998, webhooks: 4_999, ownWebhooks: 999, ownWebhookNames: ['shop'] })
+    assert.ok(schemaBytes < 2 ** 24 && partitions < PARTITIONS_PER_CLUSTER_MAX)
+    await checkedApi(url)
+      .get('/v1/topics/orders/room')
+      .auth(shopKey, { type: 'bearer' })
+      .expect(200, { groups: 998 })
+
+    // Filling a cluster takes too long, so the proxy reports one that is nearly full.
+    const proxy = await startFaultyProxy(t, url)
+    const [key] = (await get('api-keys')).items.filter(({ name }: { name: string }) => name === 'shop')
+    const dryRun = (left: number) => {
+      const bodies: Record<string, object> = {
+        room: {
+          ...room,
+          groups: 2 * left,
+          partitions: left,
+          schemaBytes: 50 * left,
+          webhooks: left,
+          ownWebhooks: left,
+        },
+        'api-keys': { items: upTo(KEYS_MAX - left).map(() => key) },
+      }
+      proxy.fault = ({ path }) => {
+        const body = bodies[path.split('?')[0]!.split('/').at(-1)!]
+        return body && { status: 200, body: JSON.stringify(body) }
+      }
+      return runHere(['apply', '-f', file, '--dry-run', '--url', proxy.url], env)
+    }
+    writeFileSync(
+      file,
+      `topics:
+  a: &typed { config: { schema: { type: object } } }
+  b: *typed
+  orders:
+    groups: { a: , b: }
+    webhooks: { a: &hook { url: 'https://a.invalid' }, b: *hook, shop: *hook }
+apiKeys: ${many(2, () => '{ grants: [observe] }')}`,
+    )
+    assert.equal((await dryRun(2)).code, 0)
+    assert.deepEqual((await dryRun(1)).err.match(/(?<=The file adds ).*/g), [
+      '2 partitions, but the cluster has room for at most 1.',
+      '98 schema bytes, but the cluster has room for at most 50.',
+      '2 webhooks, but the cluster has room for at most 1.',
+      '2 webhooks, but ops may create only 1 more.',
+      '4 groups, but the topic has room for at most 2.',
+      '2 API keys, but the cluster has room for at most 1.',
+    ])
+
+    const { jwks } = await get('issuers/backend')
+    const issuer = (index: number) =>
+      JSON.stringify({ kind: 'jwt', issuer: `https://n${index}.invalid`, audience: ['a'], jwks, rules: [] })
+    assert.match(
+      (await faultsOf(`issuers: ${many(19, issuer)}`)).join(),
+      /^\S+ The cluster already has 20 issuers.$/,
+    )
+    assert.match((await faultsOf(`issuers: ${many(2, () => issuer(0))}`)).join(), /'n0' already accepts/)
+  })
+
   await t.test(
     'a step that fails nevertheless has its place, and the steps before it are reported',
     async () => {
-      const text = 'topics:\n  late:\n  fresh:\n    groups:\n      ahead: { from: "99" }'
-      const { code, out, err } = await apply(text, '--json')
+      writeFileSync(file, 'topics:\n  late:\n  fresh:\n    groups:\n      ahead:')
+      const proxy = await startFaultyProxy(t, url)
+      // Someone else creates the group after the plan was made.
+      proxy.fault = async ({ method, path }) => {
+        if (method === 'PUT' && path.endsWith('/ahead')) await api.put(path).expect(201)
+      }
+      const { code, out, err } = await runHere(['apply', '-f', file, '--json', '--url', proxy.url], env)
       assert.deepEqual([code, JSON.parse(out).applied, JSON.parse(out).steps.length], [1, false, 1])
       assert.match(err, /synod.yaml:5:7: Could not create group fresh\/ahead/)
       assert.deepEqual(await titlesOf('topics:\n  late:'), [])

@@ -96,7 +96,7 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
 const LEFT_OUT = [
   // These store nothing.
   ...['createToken', 'createTicket', 'login', 'logout', 'testWebhook', 'killBroker'],
-  ...['checkTopic', 'checkWebhook', 'checkIssuer'],
+  ...['checkTopic', 'checkWebhook', 'checkIssuer', 'checkGroupStart'],
   // Each of these is a single command of the metadata.
   ...['saveTopicInventory', 'saveAccessInventory', 'setRole'],
   // These take one step, which needs other brokers, a member, a Kafka producer or a stopped partition.

@@ -640,6 +640,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/groups/{group}/check-start": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check whether a new group could start at a position
+         * @description Changes nothing. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+         */
+        post: operations["checkGroupStart"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/room": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show what is left of the limits for a topic, its groups and its webhooks
+         * @description The topic need not exist yet. Without `manage`, the response has only `groups`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["getRoom"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/openapi.json": {
         parameters: {
             query?: never;
@@ -2059,6 +2099,41 @@ export interface components {
             selection?: components["schemas"]["Selection"];
             config?: components["schemas"]["GroupConfigChange"];
         };
+        PlannedStart: {
+            /** @description Where the group would start. */
+            from: string;
+            /** @description How many partitions the topic will have by then. */
+            partitions: number;
+        };
+        Room: {
+            /**
+             * Format: int64
+             * @description Further groups of the topic, including those of webhooks.
+             */
+            groups: number;
+            /**
+             * Format: int64
+             * @description Further partitions in the cluster.
+             */
+            partitions?: number;
+            /**
+             * Format: int64
+             * @description Further memory for the schemas of all topics.
+             */
+            schemaBytes?: number;
+            /**
+             * Format: int64
+             * @description Further webhooks in the cluster.
+             */
+            webhooks?: number;
+            /**
+             * Format: int64
+             * @description Further webhooks that the caller can own.
+             */
+            ownWebhooks?: number;
+            /** @description The webhooks of the topic that already count as its own. */
+            ownWebhookNames?: string[];
+        };
     };
     responses: {
         /**
@@ -2100,14 +2175,14 @@ export interface components {
         "topic-path": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
+        /** @description The name of a consumer group, with at most 255 bytes. */
+        "group-path": string;
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
         /** @description The request fails with `topic-deleted` unless the topic has this id. */
         "topicId-query": string;
-        /** @description The name of a consumer group, with at most 255 bytes. */
-        "group-path": string;
     };
     requestBodies: never;
     headers: {
@@ -3161,6 +3236,64 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    checkGroupStart: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a consumer group, with at most 255 bytes. */
+                group: components["parameters"]["group-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "from": "0@0",
+                 *       "partitions": 3
+                 *     }
+                 */
+                "application/json": components["schemas"]["PlannedStart"];
+            };
+        };
+        responses: {
+            /** @description The broker has found no fault. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getRoom: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description What is left of each limit. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Room"];
+                };
             };
             default: components["responses"]["Problem"];
         };

@@ -2,15 +2,17 @@
 import { z } from '@hono/zod-openapi'
 
 import { INVENTORY_NAME, INVENTORY_NAME_HINT } from '../../../services/metadata/port/inventory.ts'
-import { checkReceiver, checkTopicSpec, visibleInventories } from '../../service/apply.ts'
+import { checkReceiver, checkTopicSpec, roomAround, visibleInventories } from '../../service/apply.ts'
+import { checkGroupStart } from '../../service/groups/lookup.ts'
 import { findTopic } from '../../service/topics.ts'
 import { rejectInternalTopic } from '../../../base/errors.ts'
-import { TOPIC_NAME } from '../../../base/topic.ts'
+import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME } from '../../../base/topic.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { groupParams, POSITION_CODES } from '../api/group-schemas.ts'
 import { decodePageToken, pageQuery, pageTokenOf } from '../api/paging.ts'
 import { topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
-import { configChange, listSchema } from '../api/schemas.ts'
+import { configChange, count, listSchema } from '../api/schemas.ts'
 import { webhookSpecSchema } from './groups/webhooks.ts'
 import { TOPIC_CHANGE_CODES, topicSpecSchema } from './topics.ts'
 
@@ -34,6 +36,29 @@ const scopedSchema = z
     inventories: z.array(inventorySchema).readonly().describe('One for each file.'),
   })
   .openapi('ScopedInventories')
+const startSchema = z
+  .strictObject({
+    from: z.string().describe('Where the group would start.'),
+    partitions: z
+      .int()
+      .min(1)
+      .max(PARTITIONS_PER_TOPIC_MAX)
+      .describe('How many partitions the topic will have by then.'),
+  })
+  .openapi('PlannedStart')
+const roomSchema = z
+  .object({
+    groups: count('Further groups of the topic, including those of webhooks.'),
+    partitions: count('Further partitions in the cluster.').optional(),
+    schemaBytes: count('Further memory for the schemas of all topics.').optional(),
+    webhooks: count('Further webhooks in the cluster.').optional(),
+    ownWebhooks: count('Further webhooks that the caller can own.').optional(),
+    ownWebhookNames: z
+      .array(z.string())
+      .optional()
+      .describe('The webhooks of the topic that already count as its own.'),
+  })
+  .openapi('Room')
 
 const SAVING = {
   method: 'post',
@@ -162,5 +187,41 @@ export const APPLY_ENDPOINTS: readonly Endpoint[] = [
       await checkReceiver(c.env, c.req.valid('json').url)
       return c.body(null, 204)
     },
+  }),
+  endpoint({
+    route: {
+      ...CHECKING,
+      path: '/v1/topics/{topic}/groups/{group}/check-start',
+      operationId: 'checkGroupStart',
+      tags: ['tools'],
+      access: 'create-group',
+      summary: 'Check whether a new group could start at a position',
+      description: 'Changes nothing.',
+      request: {
+        params: groupParams,
+        body: { content: json(startSchema, { from: '0@0', partitions: 3 }), required: true },
+      },
+      problems: [...TOPIC_MISSING, ...INVALID_BODY, ...POSITION_CODES, ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const { from, partitions } = c.req.valid('json')
+      await checkGroupStart(c.env, c.req.valid('param'), from, partitions)
+      return c.body(null, 204)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/room',
+      operationId: 'getRoom',
+      tags: ['tools'],
+      access: 'see-topic',
+      summary: 'Show what is left of the limits for a topic, its groups and its webhooks',
+      description: 'The topic need not exist yet. Without `manage`, the response has only `groups`.',
+      request: { params: topicParams },
+      responses: { 200: jsonResponse('What is left of each limit.', roomSchema) },
+      problems: ['replica-behind', ...UNREACHABLE],
+    },
+    handle: async (c) => c.json(await roomAround(c.env, c.req.valid('param').topic), 200),
   }),
 ]

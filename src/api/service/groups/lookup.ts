@@ -11,6 +11,7 @@ import {
   type LeaseSettings,
 } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
+import type { StartPlan } from '../../../services/log/port/plain-from.ts'
 import { parseSelection, type Selection } from '../../../services/log/port/selection.ts'
 import { auditFirstUse } from '../audit.ts'
 import { hintUrl, type Caller, type Need } from '../caller.ts'
@@ -138,6 +139,29 @@ export async function resolvePositions(
   partitions: readonly number[] = [...topic.partitions.keys()],
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, nowMs: caller.wallMs(), fallback: 'earliest' })
+  return positionsOfPlan(caller, topic, plan)
+}
+
+/** Fails as creating the group would because of `from`, once its topic has `partitionCount` partitions. Authorize first. */
+export async function checkGroupStart(
+  caller: Caller,
+  address: GroupAddress,
+  from: string,
+  partitionCount: number,
+): Promise<void> {
+  const ref = await findGroupRef(caller, address)
+  // A new webhook adopts a group that exists, and ignores `from`.
+  if ((await caller.ports.groups.find(ref)) !== undefined) return
+  const { topic } = ref
+  const partitions = Array.from({ length: partitionCount }, (_, index) => index)
+  const plan = parseFrom(from, { topic, partitions, nowMs: caller.wallMs(), fallback: 'earliest' })
+  const offsets = [...plan].filter(
+    ([partition, { kind }]) => kind === 'offset' && partition < topic.partitions.length,
+  )
+  await positionsOfPlan(caller, topic, new Map(offsets))
+}
+
+async function positionsOfPlan(caller: Caller, topic: Topic, plan: StartPlan): Promise<GroupPosition[]> {
   caller.meter.payPartitions(plan.size)
   // Resolve linearizably: the group stores the offsets, so `latest` must not come from a lagging replica or a deposed leader.
   const freshnessOf: FreshnessOf = (partition) =>

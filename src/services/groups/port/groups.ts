@@ -58,6 +58,8 @@ export interface ConsumerGroups {
   enterTerm(topic: Topic): Promise<void>
   /** Runs `grow` while the topic's groups have room for `partitions` in all. Error: 'too-many-groups', and then `grow` has not run. */
   withRoom(topic: Topic, partitions: number, holder: Holder, grow: () => Promise<Topic>): Promise<Topic>
+  /** How many more groups the topic may have. */
+  roomFor(topic: Topic): Promise<number>
   find(group: GroupRef): Promise<GroupInfo | undefined>
   /** The group at one moment, for a backup. Error: 'upgrade-unfinished'. */
   copyOf(group: GroupRef): Promise<GroupCopy>

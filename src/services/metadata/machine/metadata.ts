@@ -35,6 +35,7 @@ import type { AccessTable } from './tables/access-table.ts'
 import type { PastRequest } from './tables/request-history.ts'
 import { Tables } from './tables/tables.ts'
 import { archivePayerOf, type AssignedLoad } from './tables/topic-table.ts'
+import { topicRoom } from './commands/topic-checks.ts'
 
 /** The cluster's topics, brokers, operations, keys, issuers and webhooks, as a deterministic state machine. */
 export class Metadata extends RowMachine<MetadataApplied> {
@@ -113,6 +114,10 @@ export class Metadata extends RowMachine<MetadataApplied> {
 
   get partitionCount(): number {
     return this.#tables.topics.partitionCount
+  }
+
+  get topicRoom() {
+    return topicRoom(this.#tables)
   }
 
   partitionsCreatedBy(principal: string): number {

@@ -9,6 +9,9 @@ import type { Author } from '../../access/principal.ts'
 import type { ArchiveStatus } from '../../log/port/archive.ts'
 import type { HeldBack } from '../../log/port/transaction.ts'
 
+/** What is left of the limits that all topics share. */
+export type TopicRoom = Readonly<Record<'partitions' | 'schemaBytes', number>>
+
 export interface Topics {
   /**
    * Asks the controller if the name is unknown here, so that it finds a topic that was just created. With
@@ -49,6 +52,8 @@ export interface Topics {
   /** Dry runs: they fail as `create` would for a new topic, and as `alter` would. */
   checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void>
   checkAlter(name: string, change: TopicChange, by: Author): Promise<void>
+  /** From this broker's metadata. */
+  room(): TopicRoom
   /** Waits until this broker knows all changes from before the call. Errors: 'no-leader', 'no-quorum'. */
   catchUp(): Promise<void>
   /** From this broker's metadata. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { GRANTS_MAX } from '../../../access/grants.ts'
-import { ALGORITHMS, BLOCKED_MAX, ISSUERS_MAX, RULES_MAX, type Issuer } from '../../../access/issuers.ts'
+import { ALGORITHMS, BLOCKED_MAX, issuerConflict, RULES_MAX, type Issuer } from '../../../access/issuers.ts'
 import { RULE_GRANT } from '../../../access/rules.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { defineCommand, FIELD } from './definition.ts'
@@ -60,7 +60,7 @@ const putIssuer = defineCommand({
     if (onlyCreates === true && before !== undefined)
       return rejectWith({ code: 'already-exists', detail: `The issuer '${issuer.name}' exists already.` })
     const others = access.issuers().filter((other) => other !== before)
-    const problem = versionProblem(issuer.name, before, ifVersion) ?? conflict(issuer, others)
+    const problem = versionProblem(issuer.name, before, ifVersion) ?? issuerConflict(issuer, others)
     if (problem !== undefined) return rejectWith(problem)
     access.issuerTable.put(issuer)
     return changed(issuer, before === undefined)
@@ -87,25 +87,6 @@ const deleteIssuer = defineCommand({
 })
 
 export const ISSUER_COMMANDS = [putIssuer, deleteIssuer]
-
-/** Rejects an issuer beyond the limit, or one that accepts the same credentials as another: each must select exactly one issuer. */
-function conflict(issuer: Issuer, others: readonly Issuer[]): CommandProblem | undefined {
-  const accepted = (each: Issuer) =>
-    each.kind === 'jwt' ? `the JWTs of ${each.issuer}` : 'client certificates'
-  const twin = others.find((other) => accepted(other) === accepted(issuer))
-  if (twin !== undefined)
-    return {
-      code: 'invalid-config',
-      detail: `The issuer '${twin.name}' already accepts ${accepted(twin)}.`,
-      hint: 'Add your rules to that issuer.',
-    }
-  if (others.length < ISSUERS_MAX) return undefined
-  return {
-    code: 'invalid-config',
-    detail: `The cluster already has ${ISSUERS_MAX} issuers.`,
-    hint: 'Remove one that is no longer used.',
-  }
-}
 
 function versionProblem(
   name: string,

@@ -4,6 +4,7 @@ import type { ChangeOf, ConfigProblem, Difference } from '../../../../base/setti
 import {
   hasKeyIndex,
   leaderDomainsOf,
+  schemaBytes,
   topicSettings,
   type TopicConfig,
 } from '../../../../base/topic-settings.ts'
@@ -16,8 +17,8 @@ import {
 import type { CommandProblem } from '../outcomes.ts'
 import type { MemberTable } from '../tables/member-table.ts'
 import type { Tables } from '../tables/tables.ts'
-import { schemaBytes } from '../tables/topic-table.ts'
 import { changeProblem, configProblem } from '../topic-config.ts'
+import type { TopicRoom } from '../../port/topics.ts'
 
 /** Every broker holds the schemas of all topics in memory. */
 const SCHEMA_BYTES_PER_CLUSTER_MAX = 16 * 1024 * 1024
@@ -209,6 +210,16 @@ export function groupCountProblem(count: {
     }
   }
   return undefined
+}
+
+export function topicRoom({ topics, cluster }: Tables): TopicRoom {
+  return {
+    partitions: Math.min(
+      PARTITIONS_PER_CLUSTER_MAX - topics.partitionCount,
+      GROUP_ID_MAX + 1 - cluster.nextGroup,
+    ),
+    schemaBytes: SCHEMA_BYTES_PER_CLUSTER_MAX - topics.allSchemaBytes,
+  }
 }
 
 /** Compares an existing topic with the values that a request specifies. */

@@ -7,7 +7,12 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../../base/topic.ts'
-import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import {
+  DEFAULT_TOPIC_CONFIG,
+  schemaBytes,
+  topicSettings,
+  type TopicConfig,
+} from '../../../../base/topic-settings.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { assignedBrokers } from '../../placement/placement-change.ts'
 import { settingsAt } from '../topic-config.ts'
@@ -49,13 +54,6 @@ export function archivePayerOf(entry: TopicEntry | undefined): string {
 }
 
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
-
-/** Estimates the memory of a parsed schema: its text, and 32 bytes for each member and element. */
-export function schemaBytes({ schema }: Pick<TopicConfig, 'schema'>): number {
-  if (schema === null) return 0
-  const text = JSON.stringify(schema)
-  return text.length + 32 * (text.match(/[,[{]/g)?.length ?? 0)
-}
 
 /** All topics, indexed by name and by group. */
 export class TopicTable extends JsonTable<string, TopicEntry> {
