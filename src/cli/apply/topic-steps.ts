@@ -15,11 +15,11 @@ import { topicChangeLosses, topicDeletionLosses } from '../client/deletions.ts'
 import { namesText } from '../process/text.ts'
 import type { EntryPath } from './file.ts'
 import type { DeclaredTopic, Section } from './schema.ts'
-import { allGroupsOf, allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
+import { allWebhooks, byName, existingTopics, READS_AT_ONCE, TOPIC_DEFAULTS } from './state.ts'
 import { fieldChanges, hasRight, ONLY_NEW, settingsChange, type PlannedStep, type Planning } from './step.ts'
 import { futureTopic, type FutureTopic, withCheckedSchema } from './future-topic.ts'
 import { groupSteps, scheduleSteps, webhookSteps, type TopicPlanning } from './work-steps.ts'
-import { webhookGroup } from '../../services/groups/port/name.ts'
+import { DeadLetterRoutes } from './dead-letters.ts'
 import { checkRoom } from './room.ts'
 
 const TOPIC = '/v1/topics/{topic}'
@@ -97,8 +97,9 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
   )
   const steps = [...parts.flatMap(({ own }) => own), ...parts.flatMap(({ work }) => work)]
   await checkRoom(planning, steps)
+  const routes = await DeadLetterRoutes.after(steps, planning, new Set(existing.keys()))
   return planning.prune === true
-    ? [...steps, ...(await deletions(planning, topics, [...existing.values()], steps))]
+    ? [...steps, ...(await deletions(planning, topics, [...existing.values()], routes))]
     : steps
 }
 
@@ -186,32 +187,11 @@ async function change(
   ]
 }
 
-/** The dead-letter topics of the groups and webhooks that these topics will have after the steps, as far as the caller may see them. */
-async function deadLetterTopics(
-  { cluster, caller }: Planning,
-  topics: readonly string[],
-  steps: readonly PlannedStep[],
-) {
-  const targets = new Map<string, unknown>()
-  await mapConcurrently(topics, READS_AT_ONCE, async (topic) => {
-    if (!permits(caller.grants, 'copy-groups', { topic })) return
-    for (const { name, config } of await allGroupsOf(cluster, topic))
-      targets.set(`${topic}/${name}`, config?.deadLetterTopic)
-  })
-  for (const { action, kind, topic, name, changes } of steps) {
-    if (kind !== 'group' && kind !== 'webhook') continue
-    const changed = changes?.find(({ field }) => field === 'config.deadLetterTopic')
-    if (changed !== undefined || action === 'delete')
-      targets.set(`${topic}/${kind === 'webhook' ? webhookGroup(name) : name}`, changed?.to)
-  }
-  return new Set(targets.values())
-}
-
 async function deletions(
   planning: Planning,
   declared: Section<DeclaredTopic>,
   existing: readonly Schemas['TopicSummary'][],
-  steps: readonly PlannedStep[],
+  routes: DeadLetterRoutes,
 ): Promise<PlannedStep[]> {
   const { cluster, inventory, notes } = planning
   const extra = existing.filter(
@@ -236,7 +216,7 @@ async function deletions(
   keep('topics that are being restored', ({ config }) => config.origin !== null)
   if (rest.length === 0) return []
   const surviving = existing.filter((topic) => !rest.includes(topic)).map(({ name }) => name)
-  const used = await deadLetterTopics(planning, surviving, steps)
+  const used = await routes.targetsOf(surviving)
   keep('topics that get the dead letters of a group', ({ name }) => used.has(name))
   return mapConcurrently(rest, READS_AT_ONCE, async ({ name: topic }): Promise<PlannedStep> => ({
     action: 'delete',

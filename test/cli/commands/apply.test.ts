@@ -281,6 +281,16 @@ issuers:
     assert.equal((await get('topics/fresh')).partitions.length, 1)
   })
 
+  await t.test('so does a cycle of dead letters, unless an earlier step opens it', async () => {
+    const cycle = `
+  failed: { groups: { a: { config: { deadLetterTopic: fresher } } } }
+  fresher: { webhooks: { a: { url: 'https://a.invalid', config: { deadLetterTopic: orders } } } }`
+    assert.deepEqual(await faultsOf(`topics:${cycle}`), [
+      '3:67: Other groups lead the dead letters of orders back to fresher.',
+    ])
+    await stepsOf(`topics:\n  orders: { groups: { mailer: } }${cycle}`, '--dry-run')
+  })
+
   await t.test('so does each other limit that entries exceed only together', async () => {
     const many = (count: number, entry: (index: number) => string) =>
       `{ ${upTo(count)
