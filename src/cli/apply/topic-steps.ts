@@ -56,7 +56,7 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
   const parts = await mapConcurrently(
     checked,
     READS_AT_ONCE,
-    async ({ topic, path, declared, before, settings, future }) => {
+    async ({ topic, path, declared, before, settings, future, takes }) => {
       const factor =
         before?.replicationFactor ??
         declared.replicationFactor ??
@@ -85,10 +85,6 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
         takesDeadLetters,
       }
       const hooks = byName(webhooks.filter((webhook) => webhook.topic === topic))
-      const takes = {
-        partitions: future.addedCount,
-        schemaBytes: schemaBytes(future.config) - schemaBytes({ schema: before?.config.schema ?? null }),
-      }
       return {
         own: own.map((step) => ({ ...step, takes })),
         work: [await groupSteps(scope), await webhookSteps(scope, hooks), await scheduleSteps(scope)].flat(),
@@ -118,14 +114,16 @@ function topicChange(
     (each) => isDropped(each) && !KEPT.includes(each),
   )
   const partitionCount = declared.partitions ?? before?.partitionCount ?? 1
-  return {
-    settings,
-    future: futureTopic(
-      { ...actual, ...settings.config } as TopicConfig,
-      partitionCount,
-      before?.partitionCount,
-    ),
+  const future = futureTopic(
+    { ...actual, ...settings.config } as TopicConfig,
+    partitionCount,
+    before?.partitionCount,
+  )
+  const takes = {
+    partitions: future.addedCount,
+    schemaBytes: schemaBytes(future.config) - schemaBytes({ schema: before?.config.schema ?? null }),
   }
+  return { settings, future, takes }
 }
 
 function isFitForDeadLetters(topic: FutureTopic | Schemas['TopicSummary'] | undefined): boolean | undefined {

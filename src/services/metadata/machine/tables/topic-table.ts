@@ -7,12 +7,7 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../../base/topic.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  schemaBytes,
-  topicSettings,
-  type TopicConfig,
-} from '../../../../base/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, schemaBytes, topicSettings } from '../../../../base/topic-settings.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { assignedBrokers } from '../../placement/placement-change.ts'
 import { settingsAt } from '../topic-config.ts'
