@@ -23,7 +23,7 @@ import {
   type TopicSpec,
 } from '../../base/topic.ts'
 import type { TopicTerm } from '../../base/terms.ts'
-import type { ClusterRole } from '../../base/standby.ts'
+import type { ClusterRole } from '../../services/metadata/port/role.ts'
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'

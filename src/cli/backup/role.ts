@@ -1,5 +1,5 @@
 // Reads and changes whether a cluster is a standby, or is closed for a switch.
-import type { ClusterRole, StandbyState } from '../../base/standby.ts'
+import type { ClusterRole, StandbyState } from '../../services/metadata/port/role.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 

@@ -13,7 +13,7 @@ import {
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
 import type { TopicTerm } from '../../base/terms.ts'
-import type { ClusterRole } from '../../base/standby.ts'
+import type { ClusterRole } from './port/role.ts'
 import { errorAfterCommit, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'

@@ -1,6 +1,7 @@
 // Keeps a standby's topics close to the newest backup (DESIGN.md).
 import type { Schemas } from 'synod-client/api'
-import { copyOriginOf, isStandbyCopy, type ClusterRole, type StandbyState } from '../../../base/standby.ts'
+import { copyOriginOf, isStandbyCopy } from '../../../base/standby.ts'
+import type { ClusterRole, StandbyState } from '../../../services/metadata/port/role.ts'
 import { listTopics } from '../../client/calls.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { checkFiles, topicProblem } from '../checks.ts'

@@ -1,7 +1,8 @@
 // Which backup a standby may take first and next, and which part of it.
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { ObjectStore } from '../../../base/object-store/store.ts'
-import { isStandbyCopy, type StandbyState } from '../../../base/standby.ts'
+import { isStandbyCopy } from '../../../base/standby.ts'
+import type { StandbyState } from '../../../services/metadata/port/role.ts'
 import { isInternalTopic } from '../../../base/topic.ts'
 import { listTopics } from '../../client/calls.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'

@@ -11,7 +11,7 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../base/topic.ts'
-import type { ClusterRole } from '../../../base/standby.ts'
+import type { ClusterRole } from '../port/role.ts'
 import { RowMachine } from '../../../replication/replica/row-machine.ts'
 import {
   ENTRY_KIND,

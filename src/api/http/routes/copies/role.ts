@@ -1,29 +1,13 @@
 import { z } from '@hono/zod-openapi'
 
+import { STANDBY_STATE } from '../../../../services/metadata/port/role.ts'
 import { changeRole } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, count } from '../../api/schemas.ts'
 
-const id = (description: string) =>
-  z
-    .string()
-    .regex(/^[\da-f-]{1,32}$/)
-    .describe(description)
-
 const standbySchema = z
-  .strictObject({
-    series: id('Names the source, and the topics of its backups.'),
-    backup: id('The newest backup that a follower has begun to copy.'),
-    copiedMs: count('When the newest backup that it has copied was taken, in epoch milliseconds, or 0.'),
-    outdatedCount: count('The topics of that backup that wait to be copied again.').optional(),
-    follower: z
-      .string()
-      .regex(/^[ -~]{1,40}$/)
-      .optional()
-      .describe('The process that holds the lease.'),
-    pinned: id('The backup that a promotion has chosen.').optional(),
-  })
+  .strictObject(STANDBY_STATE.shape)
   .openapi('Standby', { description: 'Present while the cluster is a standby.' })
 
 const roleSchema = z

@@ -2,30 +2,19 @@
 import { z } from 'zod'
 import { isInternalTopic, type Topic } from '../../../../base/topic.ts'
 import { matchesPattern } from '../../../access/key-patterns.ts'
+import { STANDBY_STATE } from '../../port/role.ts'
 import { doneWith, rejectWith, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 import { defineCommand, FIELD } from './definition.ts'
-
-const { whole } = FIELD
-const text = z.string()
 
 const setRole = defineCommand({
   kind: 'setRole',
   effect: 'not-idempotent',
   needs: 'admin',
   fields: {
-    revision: whole.optional(),
-    standby: z
-      .strictObject({
-        series: text,
-        backup: text,
-        copiedMs: whole,
-        outdatedCount: whole.optional(),
-        follower: text.optional(),
-        pinned: text.optional(),
-      })
-      .optional(),
-    closedTopics: z.array(text).readonly().optional(),
+    revision: FIELD.whole.optional(),
+    standby: STANDBY_STATE.optional(),
+    closedTopics: z.array(z.string()).readonly().optional(),
   },
   apply({ revision: expected, standby, closedTopics }, tables) {
     const { revision = 0, closedTopics: closedBefore } = tables.cluster.role ?? {}

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { PartitionPlacement } from '../../../../base/topic.ts'
-import type { ClusterRole } from '../../../../base/standby.ts'
+import type { ClusterRole } from '../../port/role.ts'
 import { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
