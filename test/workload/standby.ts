@@ -1,5 +1,6 @@
 // A standby of the workload's topics. It lives in the same cluster under other names, and so suffers the same faults.
 import { isDeepStrictEqual } from 'node:util'
+import { NO_ACCESS } from '../../src/cli/backup/access.ts'
 import { readTopicBounds } from '../../src/cli/backup/bounds.ts'
 import type { Manifest } from '../../src/cli/backup/format.ts'
 import type { RestoringJob } from '../../src/cli/backup/job.ts'
@@ -135,7 +136,9 @@ export class Standby {
           .catch((error: Error) => !isIncomplete(error) && Promise.reject(error))
         // The operator sometimes has to start again after the pin.
         if (!isPinned || random.chance(0.2)) continue
-        throwFirst((await promotion.restore(this.#job, plan)).failed)
+        const outcome = await promotion.restore(this.#job, plan)
+        throwFirst(outcome.failed)
+        await promotion.finish(this.#job, plan, outcome, NO_ACCESS)
         return promotion.backup
       }
     })

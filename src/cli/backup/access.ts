@@ -27,9 +27,17 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
   }
 }
 
-/** Adds and returns the keys and issuers that the cluster lacks. Call it last: from the first key on, the cluster requires credentials. */
-export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
-  const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
+/**
+ * Adds and returns the keys and issuers that the cluster lacks. Call it last: from the first key on, the cluster requires credentials.
+ * `finish` runs afterwards, with a client that the cluster still accepts.
+ */
+export async function restoreAccess(
+  job: RestoringJob,
+  { keys, issuers }: SavedAccess,
+  finish: (cluster: ClusterClient) => Promise<void> = async () => {},
+): Promise<SavedAccess> {
+  const restore = async (cluster: ClusterClient): Promise<SavedAccess> => {
+    const { api } = cluster
     const [keptIds, addedIds] = [new Set<string>(), new Set<string>()]
     const post = async (items: Schemas['ApiKeyCopy'][]): Promise<void> => {
       const { existing, restored } = await dataOf(api.POST('/v1/copy/api-keys', { body: { items } }))
@@ -57,9 +65,10 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
       job.reporter.warn(
         `The cluster already has ${namesText(kept.map(({ name }) => name))}, and keeps its own version.`,
       )
+    await finish(cluster)
     return { keys: keys.filter(({ id }) => addedIds.has(id)), issuers: added }
   }
-  if (keys.length + issuers.length === 0) return NO_ACCESS
+  if (keys.length + issuers.length === 0) return finish(job.cluster).then(() => NO_ACCESS)
   const { isOpen } = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (!isOpen) return restore(job.cluster)
   const restored = await withTemporaryKey(job.cluster, restore)

@@ -6,12 +6,20 @@ import type { ObjectStore } from '../../../base/object-store/store.ts'
 import { copyOriginOf, isStandbyCopy } from '../../../base/standby.ts'
 import type { StandbyState } from '../../../services/metadata/port/role.ts'
 import { listTopics } from '../../client/calls.ts'
-import { dataOf } from '../../client/cluster-client.ts'
+import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
+import { NO_ACCESS, restoreAccess } from '../access.ts'
 import { readTopicBounds, type PartitionBounds } from '../bounds.ts'
 import { chooseBackup, omissionText, readCatalog } from '../catalog.ts'
 import { checkFiles } from '../checks.ts'
-import { DamagedBackupError, readManifest, unlessDamaged, type Manifest, type SavedTopic } from '../format.ts'
+import {
+  DamagedBackupError,
+  readManifest,
+  unlessDamaged,
+  type Manifest,
+  type SavedAccess,
+  type SavedTopic,
+} from '../format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from '../job.ts'
 import { planRestore, type PlannedTopic, type RestorePlan, type RestoreSpec } from '../restore-plan.ts'
 import { restoreTopics, type RestoreOutcome } from '../restore.ts'
@@ -39,7 +47,7 @@ interface Choice {
   readonly isNew: boolean
 }
 
-/** Call `choose` and `plan`, which change nothing, and then `pin` and `restore`. An interrupted promotion continues by the same steps. */
+/** Call `choose` and `plan`, which change nothing, and then `pin`, `restore` and `finish`. An interrupted promotion continues by the same steps. */
 export class Promotion {
   readonly backup: Manifest
   readonly #job: BackupJob
@@ -64,7 +72,7 @@ export class Promotion {
         store,
         successor,
         successor.clusterId === clusterId
-          ? 'That is this cluster. If it still lacks API keys, run the command with --only-api-keys instead of --promote.'
+          ? 'That is this cluster. Its promotion is finished. To add API keys that it left out, run the command with --only-api-keys instead of --promote.'
           : `Two promoted clusters would both take records. If that one is lost too, delete ${PROMOTED_FILE} from the target.`,
       )
     const state = found ?? (await firstState(job, spec))
@@ -105,11 +113,11 @@ export class Promotion {
     const { standby } = await replaceRole(cluster, async ({ standby: state = isNew ? seen : undefined }) => {
       if (state === undefined)
         throw new CommandError(EXIT.refused, 'Another promotion of this standby has just finished.')
-      const { series, backup, copiedMs } = state
+      const { series, backup, copiedMs, hasKeys } = state
       this.#trustsCopies = await isBuiltOn(store, this.backup, backup)
       const isKept = this.#trustsCopies || this.#spec.backup !== undefined
       const pinned = state.pinned ?? (isKept ? this.backup : await backupFor(this.#job, state, this.#spec)).id
-      return { standby: { series, backup, copiedMs, pinned } }
+      return { standby: { series, backup, copiedMs, pinned, hasKeys } }
     })
     // A target that is read-only must not hold up a promotion.
     await writeSuccessor(store, { clusterId, promotedAt: new Date().toISOString() }).catch(
@@ -123,22 +131,48 @@ export class Promotion {
     return standby.pinned === this.backup.id
   }
 
-  /** The cluster stays a standby while a topic is unfinished, so that the same command can continue. */
+  /** Completes and opens the topics. */
   async restore(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
-    await this.#removeOtherCopies(plan)
-    const outcome = await restoreTopics(job, plan, (topic) =>
+    await this.#removeOtherCopies(job.cluster, plan)
+    return restoreTopics(job, plan, (topic) =>
       prepareCopy(
         job.cluster,
         topic,
         async (copy) => (await this.#keptBounds(copy, topic.saved)) !== undefined,
       ),
     )
+  }
+
+  /** Restores and returns the API keys. The cluster stays a standby until it has them and all topics, so that the same command can continue. */
+  finish(
+    job: RestoringJob,
+    plan: RestorePlan,
+    { failed }: RestoreOutcome,
+    wanted: SavedAccess,
+  ): Promise<SavedAccess> {
     // An operator gives a topic up by opening it as it is, after which it counts as taken.
-    if (outcome.failed.length > plan.topics.filter(({ state }) => state === 'taken').length) return outcome
-    await replaceRole(job.cluster, () => ({}))
-    // A follower may have created a copy meanwhile. From now on, it removes such a copy itself.
-    await this.#removeOtherCopies(plan)
-    return outcome
+    const isComplete = failed.length <= plan.topics.filter(({ state }) => state === 'taken').length
+    const due = this.dueAccess(wanted)
+    return restoreAccess(job, due, async (cluster) => {
+      if (isComplete) {
+        await replaceRole(cluster, () => ({}))
+        // A follower may have created a copy meanwhile. From now on, it removes such a copy itself.
+        await this.#removeOtherCopies(cluster, plan)
+      } else if (due !== NO_ACCESS)
+        await replaceRole(cluster, (role) => ({
+          ...role,
+          standby: role.standby && { ...role.standby, hasKeys: true },
+        }))
+    })
+  }
+
+  /** A failed topic can keep a promotion unfinished for days. A key that was revoked meanwhile must not return. */
+  dueAccess(wanted: SavedAccess): SavedAccess {
+    if (wanted === NO_ACCESS || this.#choice.state.hasKeys !== true) return wanted
+    this.#job.reporter.warn(
+      'An earlier run has restored the API keys, so this one adds none. To add more, use --only-api-keys instead of --promote.',
+    )
+    return NO_ACCESS
   }
 
   /** The bounds of a copy that can be completed to the saved topic. Undefined if it must be replaced. */
@@ -168,8 +202,7 @@ export class Promotion {
   }
 
   /** Deletes the copies of deleted topics. The copy of a topic that the backup could not save may be all that is left of it, and stays. */
-  async #removeOtherCopies({ topics }: RestorePlan): Promise<void> {
-    const { cluster } = this.#job
+  async #removeOtherCopies(cluster: ClusterClient, { topics }: RestorePlan): Promise<void> {
     const kept = new Set([...topics, ...(this.backup.omitted ?? [])].map(({ name }) => name))
     for (const topic of await listTopics(cluster, '', { consistency: 'linearizable' }))
       if (isStandbyCopy(topic) && !kept.has(topic.name)) await removeCopy(cluster, topic.name)

@@ -74,7 +74,7 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
     return restoreBackup(run, options)
   }
   if (promotion !== undefined) await tellWhatIsLost(run, backup)
-  if (options.dryRun === true) return print(expectedOutcome(plan), wanted)
+  if (options.dryRun === true) return print(expectedOutcome(plan), promotion?.dueAccess(wanted) ?? wanted)
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
   const restoring = { ...job, reporter: run, keepsOwners }
   const outcome = await run.withProgress(
@@ -83,12 +83,17 @@ export async function restoreBackup(run: BackupRun, options: RestoreOptions): Pr
   // Do not restore API keys if a topic failed temporarily, so that the user can rerun the same command. Once the cluster has a key, it
   // requires credentials, and would reject the rerun.
   if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
-  const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
+  const finishing = promotion?.finish(restoring, plan, outcome, wanted) ?? restoreAccess(restoring, wanted)
+  const access = await finishing.catch((error: unknown) => {
     const again = sh`synod backup restore ${run.store.target} --backup ${backup.id} --only-api-keys`
+    const advice =
+      promotion === undefined
+        ? `For the API keys, run this with --config if need be: ${again}`
+        : 'To finish the promotion, run the command again, with --config if need be.'
     const failed = namesText(outcome.failed.map(({ name }) => name))
     throw withAdvice(
       error,
-      `The topics are restored${outcome.failed.length === 0 ? '' : `, except ${failed}`}. For the API keys, run this with --config if need be: ${again}`,
+      `The topics are restored${outcome.failed.length === 0 ? '' : `, except ${failed}`}. ${advice}`,
     )
   })
   print(outcome, access)

@@ -20,6 +20,7 @@ export const STANDBY_STATE = z.strictObject({
     .optional()
     .describe('The process that holds the lease.'),
   pinned: id('The backup that a promotion has chosen.').optional(),
+  hasKeys: z.boolean().optional().describe('That promotion has restored API keys, but not yet all topics.'),
 })
 export type StandbyState = Readonly<z.output<typeof STANDBY_STATE>>
 

@@ -1,0 +1,50 @@
+// What an operator of a standby learns early, can repeat, and can undo.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { readRole } from '../../../src/cli/backup/role.ts'
+import { getTopic } from '../../../src/cli/client/calls.ts'
+import { pluck } from '../../support/lists.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { NO_QUORUM } from '../faulty-proxy.ts'
+import { runHere } from '../run-command.ts'
+import type { Site } from './backup-scene.ts'
+import { startStandbyScene } from './standby-scene.ts'
+
+function synod({ proxy }: Site, key: string, words: string) {
+  return runHere([...words.split(' '), '--url', proxy.url], { SYNOD_API_KEY: key })
+}
+
+for (const step of ['API keys', 'last topic'])
+  test(`the same command finishes a promotion that failed at its ${step}, and brings back no revoked key`, async (t) => {
+    const { source, standby, folder, backUp, flipBit } = await startStandbyScene(t)
+    await source.put('orders', { text: 'later' })
+    const block = `blocks/${(await backUp()).id}/1.parquet`
+    const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+    const intern = (await synod(source, ops, 'api-key create intern --grant read:*')).out.trim()
+    const { id } = JSON.parse((await synod(source, ops, `backup create ${folder} --json`)).out) as {
+      id: string
+    }
+    const promote = (key: string, more = '') =>
+      synod(standby, key, `backup restore ${folder} --promote --api-keys all --backup ${id}${more}`)
+    const revoke = async () => assert.equal((await synod(standby, ops, 'api-key revoke intern')).code, 0)
+    if (step === 'API keys') {
+      standby.proxy.fault = ({ method, path }) =>
+        method === 'POST' && path.endsWith('/api-keys') ? NO_QUORUM : undefined
+      assert.match(
+        (await promote('', ' --retry-for 0')).err,
+        /To finish the promotion, run the command again/,
+      )
+      standby.proxy.fault = () => undefined
+      await standby.put('orders', { text: 'new' })
+      assert.match((await promote('')).err, /This cluster is promoted/)
+      await revoke()
+    } else {
+      flipBit(block)
+      assert.match((await promote('')).err, /orders is NOT restored/)
+      await revoke()
+      flipBit(block)
+      assert.match((await promote(ops)).err, /this one adds none.*This cluster is promoted/s)
+    }
+    assert.match((await promote(ops)).err, /Its promotion is finished/)
+    assert.notEqual((await synod(standby, intern, 'whoami')).code, 0)
+  })
