@@ -107,22 +107,41 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
     backup,
     spec,
   )
+  const needy = wanted.filter(
+    ({ saved: { config } }, index) =>
+      config.archive &&
+      spec.archive !== false &&
+      ['missing', 'followed'].includes(states[index]!) &&
+      !errors[index],
+  )
+  const noArchive = needy.length === 0 ? undefined : await whyNoArchive(job)
+  if (noArchive !== undefined && spec.promote !== true)
+    throw archiveError(
+      `${noArchive}, but ${namesText(needy.map(({ name }) => name))} had an archive. Nothing was restored.`,
+    )
   const topics = saved.map((topic, index) => {
-    const [state, error] = [states[index]!, errors[index]]
+    const [name, state] = [nameOf(topic.name), states[index]!]
+    const begun = state === 'taken' ? undefined : existing.get(name)
+    // Records that are on the disks already can stay there. Only the operator knows whether a whole archive would fit.
+    const staysOnDisk = begun?.config.archive === false && (state !== 'followed' || noArchive !== undefined)
+    const fitted = fit(topic, begun, staysOnDisk ? false : spec.archive)
+    const error =
+      errors[index] ??
+      (noArchive !== undefined && fitted.config.archive && state === 'missing'
+        ? archiveError(`It had an archive. ${noArchive}.`)
+        : undefined)
     const isDue = state !== 'finished' && error === undefined
     const deadLetterTopics = isDue ? planDeadLetters(job, topic, { nameOf, planned, existing }) : new Map()
-    const name = nameOf(topic.name)
     return {
       saved: topic,
       name,
-      ...fit(topic, state === 'taken' ? undefined : existing.get(name)),
+      ...fitted,
       origin: originOf(topic),
       deadLetterTopics,
       error,
       state,
     }
   })
-  await checkArchive(job, topics)
   warnOfDifferences(job, topics, backup, spec)
   return { options, until, topics }
 }
@@ -137,7 +156,7 @@ export async function fitterFor(cluster: ClusterClient, spec: RestoreSpec) {
     })
   const { items: brokers } = await dataOf(cluster.api.GET('/v1/brokers'))
   const isDomain = (name: string): boolean => brokers.some(({ failureDomain }) => failureDomain === name)
-  return (topic: SavedTopic, begun: Schemas['TopicSummary'] | undefined) => {
+  return (topic: SavedTopic, begun: Schemas['TopicSummary'] | undefined, archive = spec.archive) => {
     const wanted = spec.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
     const replicationFactor = begun?.replicationFactor ?? Math.min(wanted, brokerCount)
     const { minInSync, retentionMs } = topic.config
@@ -148,7 +167,7 @@ export async function fitterFor(cluster: ClusterClient, spec: RestoreSpec) {
           ? Math.min(minInSync, replicationFactor)
           : null,
       retentionMs: spec.retention === 'off' ? null : retentionMs,
-      ...(topic.config.archive && spec.archive === false && { archive: false, retentionBytes: null }),
+      ...(topic.config.archive && archive === false && { archive: false, retentionBytes: null }),
       leaderDomains: leaderDomainsOf(topic.config).filter(isDomain).join() || null,
     }
     return { replicationFactor, config }
@@ -287,33 +306,29 @@ function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, s
   )
 }
 
-/** Fails if topics need an archive that the cluster cannot give them. Once it has one, its brokers have proven that they share a target. */
-async function checkArchive({ cluster }: BackupJob, topics: readonly PlannedTopic[]): Promise<void> {
-  const needy = topics.filter(
-    ({ config, state, error }) => config.archive && (state === 'missing' || state === 'followed') && !error,
-  )
-  if (needy.length === 0) return
+/** Why the cluster cannot give a topic an archive. Once it has one, its brokers have proven that they share a target. */
+async function whyNoArchive({ cluster }: BackupJob): Promise<string | undefined> {
   // A caller without the grant `observe` learns it when the topic is refused.
   const archive = await dataOf(cluster.api.GET('/v1/archive')).catch((error: unknown) => {
     if (!isProblemWith(error, 'forbidden')) throw error
   })
   const lacking = archive?.brokers.find(({ target }) => target === undefined)
-  if (archive?.inUse === true || lacking === undefined) return
-  const reason = lacking.problem === undefined ? 'has no archive target' : 'does not respond'
-  throw new CommandError(
-    EXIT.refused,
-    `Broker ${lacking.id} ${reason}, but ${namesText(needy.map(({ name }) => name))} had an archive. Nothing was restored.`,
-    {
-      hint: 'Start all brokers with the same --archive-target. Or add --no-archive, if all records fit on their disks.',
-    },
-  )
+  if (archive?.inUse === true || lacking === undefined) return undefined
+  return `Broker ${lacking.id} ${lacking.problem === undefined ? 'has no archive target' : 'does not respond'}`
+}
+
+function archiveError(message: string): CommandError {
+  return new CommandError(EXIT.refused, message, {
+    code: 'archive-not-ready',
+    hint: 'Start all brokers with the same --archive-target. Or add --no-archive, if all records fit on their disks.',
+  })
 }
 
 function warnOfDifferences(
   { reporter }: BackupJob,
   topics: readonly PlannedTopic[],
   { createdAt }: Manifest,
-  { until, replicationFactor: chosen }: RestoreSpec,
+  { until, replicationFactor: chosen, archive }: RestoreSpec,
 ): void {
   const warn = (isAffected: (topic: PlannedTopic) => boolean, sentence: (names: string) => string): void => {
     const names = topics.filter(isAffected).map(({ name }) => name)
@@ -331,6 +346,10 @@ function warnOfDifferences(
   warn(
     ({ saved, config }) => config.leaderDomains !== saved.config.leaderDomains,
     (names) => `leaderDomains of ${names} loses the failure domains that this cluster does not have.`,
+  )
+  warn(
+    ({ saved, config }) => archive !== false && config.archive !== saved.config.archive,
+    (names) => `The archive of ${names} stays off in this cluster, which keeps all records on its disks.`,
   )
   warn(
     ({ saved, config }) => config.retentionBytes !== saved.config.retentionBytes,

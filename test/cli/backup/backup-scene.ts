@@ -67,8 +67,14 @@ export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {
 export type Site = Awaited<ReturnType<typeof startSite>>
 
 /** A cluster to back up, a folder, and a new cluster. */
-export async function startBackupScene(t: TestContext, { sourceSize = 1, flags = {} } = {}) {
-  const [source, fresh] = await Promise.all([startSite(t, sourceSize, flags), startSite(t, 1, flags)])
+export async function startBackupScene(
+  t: TestContext,
+  { sourceSize = 1, flags = {}, sourceFlags = {} } = {},
+) {
+  const [source, fresh] = await Promise.all([
+    startSite(t, sourceSize, { ...flags, ...sourceFlags }),
+    startSite(t, 1, flags),
+  ])
   const folder = join(tempDir(t), 'backups')
   return {
     source,

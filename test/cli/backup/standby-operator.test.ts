@@ -48,3 +48,30 @@ for (const step of ['API keys', 'last topic'])
     assert.match((await promote(ops)).err, /Its promotion is finished/)
     assert.notEqual((await synod(standby, intern, 'whoami')).code, 0)
   })
+
+test('without an archive target, the follower names an archived topic, and a promotion opens all that have a copy', async (t) => {
+  const { source, standby, follower, backUp, catchUp, newFollower, restore, promote } =
+    await startStandbyScene(t, { sourceFlags: { archiveTarget: tempDir(t) } })
+  await source.topic('copied', 2, '--set archive=true --set retentionBytes=1GiB')
+  await backUp()
+  const { failed } = (await follower.follow())!
+  assert.deepEqual(
+    failed.map(({ name, error }) => [name, error.code]),
+    [['copied', 'archive-not-ready']],
+  )
+  await catchUp(await newFollower({ name: 'second', archive: false }))
+  await source.topic('recent', 2, '--set archive=true')
+  await backUp()
+  standby.proxy.fault = ({ path }) => (path.endsWith('/copied/terms') ? NO_QUORUM : undefined)
+  await assert.rejects(restore('--promote --retry-for 0'), /copied is NOT restored/)
+  await assert.rejects(promote(), {
+    message: /^recent is NOT restored.*no archive target\.$/,
+    hint: /--no-archive/,
+  })
+  const { archive, retentionBytes, origin } = (await getTopic(standby.cluster, 'copied')).config
+  assert.deepEqual([archive, retentionBytes, origin], [false, null, null])
+  await standby.put('orders', { text: 'new' })
+  assert.match(await promote('--no-archive'), /This cluster is promoted/)
+  for (const name of ['copied', 'recent'])
+    assert.equal(await standby.exported(name), await source.exported(name))
+})

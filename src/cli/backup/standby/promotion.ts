@@ -95,7 +95,8 @@ export class Promotion {
       ...topic,
       error: topic.error ?? (await this.#damageOf(topic)),
     }))
-    const damaged = topics.find(({ error }) => error !== undefined)
+    // No other backup would help a topic that lacks an archive target, so it fails alone.
+    const damaged = topics.find(({ error }) => error !== undefined && error.code !== 'archive-not-ready')
     if (damaged === undefined || (state.pinned ?? this.#spec.backup) !== undefined) return { ...plan, topics }
     throw new CommandError(
       EXIT.dataFolder,

@@ -120,7 +120,8 @@ function printFollowed(run: BackupRun, followed: FollowedBackup | undefined): vo
   const { id, createdAt, topicCount, outdated } = result
   if (failed.length > 0) {
     const { exitCode, message, hint } = withHint(failed[0]!.error, {
-      'archive-not-ready': 'Give the brokers of the standby an --archive-target, or add --no-archive.',
+      'archive-not-ready':
+        'Give the brokers of the standby an --archive-target, or add --no-archive. Until then, a promotion may leave out the topics that have an archive.',
     }) as CommandError
     throw new CommandError(
       exitCode,
