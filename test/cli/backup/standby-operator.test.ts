@@ -75,3 +75,20 @@ test('without an archive target, the follower names an archived topic, and a pro
   for (const name of ['copied', 'recent'])
     assert.equal(await standby.exported(name), await source.exported(name))
 })
+
+test('the follower checks each block of an outdated topic once', async (t) => {
+  const { source, standby, follower, backUp, catchUp, flipBit } = await startStandbyScene(t)
+  await source.put('orders', { key: 'ada', text: 'of ada' })
+  const { createdAt } = await catchUp()
+  await source.direct('topic erase orders ada --yes')
+  const block = `blocks/${(await backUp()).id}/1.parquet`
+  flipBit(block)
+  assert.deepEqual(pluck((await follower.follow())!.failed, 'name'), ['orders'])
+  assert.equal((await readRole(standby.cluster)).standby!.copiedMs, Date.parse(createdAt))
+  flipBit(block)
+  assert.deepEqual((await follower.follow())!.failed, [])
+  await backUp()
+  flipBit(block)
+  const { outdated, failed } = (await follower.follow())!
+  assert.deepEqual([outdated, failed], [['orders'], []])
+})

@@ -1,5 +1,6 @@
 // Keeps a standby's topics close to the newest backup (DESIGN.md).
 import type { Schemas } from 'synod-client/api'
+import { mapConcurrently } from '../../../base/collections.ts'
 import { copyOriginOf, isStandbyCopy } from '../../../base/standby.ts'
 import type { ClusterRole, StandbyState } from '../../../services/metadata/port/role.ts'
 import { listTopics } from '../../client/calls.ts'
@@ -8,12 +9,13 @@ import { checkFiles, topicProblem } from '../checks.ts'
 import {
   backupIds,
   blocksOf,
+  readBlockFile,
   sha256Of,
   type Manifest,
   type SavedPartition,
   type SavedTopic,
 } from '../format.ts'
-import type { BackupJob } from '../job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from '../job.ts'
 import { fitterFor, type RestoreSpec, type TopicToFill } from '../restore-plan.ts'
 import { fillTopics, type FailedTopic } from '../restore.ts'
 import { readRole, replaceRole } from '../role.ts'
@@ -69,6 +71,8 @@ export class Follower {
   #caughtUp = { listing: '', id: '' }
   /** What each copy holds, as a hash, by the copy's id. An idle topic then costs no request. */
   #contents = new Map<string, string>()
+  /** The intact files that a promotion would need to replace the outdated copies. */
+  #checked = new Set<string>()
 
   constructor(job: BackupJob, spec: FollowSpec) {
     this.#job = job
@@ -140,7 +144,7 @@ export class Follower {
     const fit = await fitterFor(cluster, this.#spec)
     const listed = await listTopics(cluster, '', { consistency: 'linearizable' })
     const copies = new Map(listed.filter((topic) => isStandbyCopy(topic)).map((copy) => [copy.name, copy]))
-    const [due, outdated]: [TopicToFill[], string[]] = [[], []]
+    const [due, outdated]: [TopicToFill[], TopicToFill[]] = [[], []]
     const contents = new Map<string, string>()
     for (const whole of backup.topics) {
       const name = this.#spec.rename?.get(whole.name) ?? whole.name
@@ -152,7 +156,7 @@ export class Follower {
       const topic = { name, saved, origin: copyOriginOf(saved), error, ...fit(saved, copy) }
       if (copy !== undefined && this.#contents.get(copy.id) === contentOf(topic))
         contents.set(copy.id, contentOf(topic))
-      else if (copy !== undefined && this.#mustWait(copy, saved)) outdated.push(name)
+      else if (copy !== undefined && error === undefined && this.#mustWait(copy, saved)) outdated.push(topic)
       else due.push(topic)
     }
     const omitted = (backup.omitted ?? []).map(({ name, reason }) => ({
@@ -165,7 +169,29 @@ export class Follower {
     for (const [topic, { id }] of filled)
       if (failures.of(topic) === undefined) contents.set(id, contentOf(topic))
     this.#contents = contents
-    return { outdated, failed: [...failures.among(due), ...omitted] }
+    const damaged = await this.#damagedAmong(outdated)
+    return {
+      outdated: outdated.map(({ name }) => name),
+      failed: [...failures.among(due), ...damaged, ...omitted],
+    }
+  }
+
+  /** Nothing else reads the blocks of an outdated topic before a promotion needs them. It reads each intact one once. */
+  async #damagedAmong(topics: readonly TopicToFill[]): Promise<FailedTopic[]> {
+    const files = topics.flatMap(({ name, saved }) => blocksOf(saved).map((block) => ({ name, block })))
+    this.#checked = new Set(files.map(({ block }) => block.file).filter((file) => this.#checked.has(file)))
+    const errors = new Map<string, CommandError>()
+    await mapConcurrently(files, BLOCKS_AT_ONCE, async ({ name, block }) => {
+      if (errors.has(name) || this.#checked.has(block.file)) return
+      try {
+        await readBlockFile(this.#job.store, block)
+        this.#checked.add(block.file)
+      } catch (error) {
+        if (!(error instanceof CommandError)) throw error
+        errors.set(name, error)
+      }
+    })
+    return [...errors].map(([name, error]) => ({ name, error }))
   }
 
   #mustWait(copy: Schemas['TopicSummary'], saved: SavedTopic): boolean {
