@@ -5,8 +5,11 @@ import { jsonFieldsOf } from '../../base/json.ts'
 import type { ObjectStore } from '../../base/object-store/store.ts'
 import type { ClusterRole } from '../../services/metadata/port/role.ts'
 import { transactionName } from '../../services/log/port/transaction.ts'
+import { listTopics } from '../client/calls.ts'
+import type { ClusterClient } from '../client/cluster-client.ts'
 import { withRetries } from '../client/retry.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
+import { namesText } from '../process/text.ts'
 import { readTopicBounds } from './bounds.ts'
 import { isTopicChosen, omissionText, type BackupSummary } from './catalog.ts'
 import { chosenTopics } from './cut.ts'
@@ -124,11 +127,29 @@ export async function closeSource<Backup extends BackupSummary>(
   return backup
 }
 
-/** Calls off a switch. It is safe to repeat after a failure. Errors: PromotedTargetError, `refused`. */
-export async function reopenSource({ cluster, store }: BackupJob): Promise<void> {
-  await requireNoSuccessor(store)
-  requireSource(await readRole(cluster))
+/**
+ * Calls off a switch, or ends the role of a standby or a replaced source whose topics are deleted. Returns a sentence that says which.
+ * It is safe to repeat after a failure. Errors: PromotedTargetError, `refused`.
+ */
+export async function reopenCluster({ cluster, store }: BackupJob): Promise<string> {
+  const { standby, closedTopics: closed } = await readRole(cluster)
+  if (standby !== undefined) {
+    await giveUpStandby(cluster)
+    return 'This cluster is no longer a standby.'
+  }
+  const successor = await readSuccessor(store)
   const { patterns } = (await readClosing(store)) ?? {}
+  const isOver = successor !== undefined || patterns === undefined
+  if (isOver && closed !== undefined && (await chosenTopics(cluster, closed)).length === 0) {
+    await replaceRole(cluster, (role) => ({ standby: role.standby }))
+    return 'This cluster is no longer closed, and its new topics take records.'
+  }
+  if (successor !== undefined)
+    throw new PromotedTargetError(
+      store,
+      successor,
+      'It is too late to call off the switch. To reuse the former source, first delete its closed topics.',
+    )
   if (patterns === undefined)
     throw new CommandError(EXIT.refused, `No switch has begun through ${store.target}.`, {
       hint: 'Use the same target as for --close.',
@@ -140,6 +161,23 @@ export async function reopenSource({ cluster, store }: BackupJob): Promise<void>
     return { closedTopics: left.length === 0 ? undefined : left }
   })
   await store.remove(CLOSED_FILE)
+  return 'The switch is called off, and the topics are open again.'
+}
+
+/** It requires that the copies are gone, so that a wrong URL cannot end a standby. */
+async function giveUpStandby(cluster: ClusterClient): Promise<void> {
+  await replaceRole(cluster, async ({ closedTopics }) => {
+    const topics = await listTopics(cluster, '', { consistency: 'linearizable' })
+    const copies = topics.filter(({ config }) => config.origin !== null).map(({ name }) => name)
+    if (copies.length === 0) return { closedTopics }
+    throw new CommandError(
+      EXIT.refused,
+      `This cluster is a standby with copies of ${namesText(copies)}, so nothing was changed.`,
+      {
+        hint: 'To call off a switch, run the command beside the source. To give up the standby, first stop its follower and delete those topics.',
+      },
+    )
+  })
 }
 
 async function readClosing(store: ObjectStore): Promise<Closing | undefined> {

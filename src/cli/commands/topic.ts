@@ -155,6 +155,10 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   const topic = await getTopic(options.cluster, name)
   if (options.json === true) return output.line(JSON.stringify(topic))
   output.line(`${topic.name}  id ${topic.id}  created ${topic.createdAt}`)
+  if (topic.isClosedForSwitch === true)
+    output.line(
+      'The topic is closed for a switch to another cluster, whatever its settings say. See: synod doctor',
+    )
   const isArchived = hasArchive(topic)
   const rows = topic.partitions.map((each) => [
     String(each.partition),

@@ -92,3 +92,21 @@ test('the follower checks each block of an outdated topic once', async (t) => {
   const { outdated, failed } = (await follower.follow())!
   assert.deepEqual([outdated, failed], [['orders'], []])
 })
+
+test('a topic shows that a switch has closed it, and --reopen frees a standby or a replaced source once it is empty', async (t) => {
+  const { source, standby, follower, backUp, promote, assertRefused } = await startStandbyScene(t)
+  assert.doesNotMatch(await source.direct('topic show orders'), /closed for a switch/)
+  await backUp('--close')
+  assert.match(await source.direct('topic show orders'), /closed for a switch/)
+  await assertRefused(() => backUp('--reopen', standby), /is a standby with copies of orders/)
+  await standby.direct('topic delete orders --yes')
+  await backUp('--reopen', standby)
+  await assert.rejects(follower.renew(), /no longer a standby/)
+
+  assert.match(await promote(), /no record is lost/)
+  await assert.rejects(backUp('--reopen'), { hint: /first delete its closed topics/ })
+  await source.direct('topic delete orders --yes')
+  await backUp('--reopen')
+  await source.topic('orders', 1)
+  await assert.rejects(backUp(), /was promoted/)
+})

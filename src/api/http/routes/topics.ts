@@ -154,6 +154,10 @@ const topicSchema = z
     partitions: z.array(partitionSchema),
     config: topicConfigSchema,
     createdAt: time('When the topic was created.'),
+    isClosedForSwitch: z
+      .boolean()
+      .optional()
+      .describe('Present if the topic accepts no records because another cluster is taking over.'),
   })
   .openapi('Topic')
 
@@ -340,8 +344,16 @@ async function describe({ direct }: RequestContext, topic: Topic): Promise<z.inf
     },
     archive: state.archive,
   }))
-  const { name, id, config, createdAtMs } = topic
-  return { name, id, terms: termsJson(topic), partitions, config, createdAt: timeText(createdAtMs) }
+  const { name, id, config, createdAtMs, isClosedForSwitch } = topic
+  return {
+    name,
+    id,
+    terms: termsJson(topic),
+    partitions,
+    config,
+    createdAt: timeText(createdAtMs),
+    isClosedForSwitch,
+  }
 }
 
 export function termsJson(topic: Topic): z.infer<typeof termsSchema> {

@@ -8,7 +8,7 @@ import { createBackup, type BackupOptions, type CreatedBackup } from '../../back
 import { backupIds } from '../../backup/format.ts'
 import type { BackupJob } from '../../backup/job.ts'
 import { readRole } from '../../backup/role.ts'
-import { closeSource, reopenSource, requireSource } from '../../backup/switch.ts'
+import { closeSource, reopenCluster, requireSource } from '../../backup/switch.ts'
 import { verifyBackups } from '../../backup/verify.ts'
 import { countUpTo, durationArgument, RETRY_MS, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -85,10 +85,10 @@ export function addBackup(program: Command, output: Output): void {
         new Option('--close', 'close the topics first, for a planned switch to a standby').conflicts('every'),
       )
       .addOption(
-        new Option('--reopen', 'call off that switch, and open the topics again').conflicts([
-          'every',
-          'close',
-        ]),
+        new Option(
+          '--reopen',
+          'call off that switch, or give up a standby that has no copies left',
+        ).conflicts(['every', 'close']),
       ),
   )
     .addOption(retryForOption())
@@ -177,10 +177,7 @@ async function takeBackup(target: string, options: CreateOptions, output: Output
   const run = new BackupRun(target, options, output)
   if (options.every !== undefined) return backUpEvery(run, options.every, options)
   const job = run.jobAt(options.cluster)
-  if (options.reopen === true) {
-    await reopenSource(job)
-    return run.print({}, 'The switch is called off, and the topics are open again.')
-  }
+  if (options.reopen === true) return run.print({}, await reopenCluster(job))
   if (options.close === true) requireSource(await readRole(job.cluster))
   // With --close, this first backup shortens the pause, and finds most problems while producers can still write.
   const first = await run.withProgress(createBackup(job, options))
