@@ -111,6 +111,13 @@ function Summary({ topic }: { topic: LoadedTopic }) {
           </span>{' '}
         </>
       )}
+      {topic.isClosedForSwitch && (
+        <>
+          <span class="attention">
+            This topic is closed for a <a href={docsLink('second-region')}>switch to another cluster</a>.
+          </span>{' '}
+        </>
+      )}
       {topic.partitions.some((each) => each.archive?.problem ?? isFarBehind(each)) && (
         <>
           <span class="attention">

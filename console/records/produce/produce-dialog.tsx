@@ -1,5 +1,6 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { SynodProblem } from 'synod-client'
+import { isStandbyCopy } from '../../../src/base/standby.ts'
 import { given, headerOf, urlOf, type Call } from '../../snippets/call.ts'
 import { curlOf } from '../../snippets/curl.ts'
 import { LANGUAGES, produceSnippet, type Language } from '../../snippets/languages.ts'
@@ -108,6 +109,13 @@ function afterStoring({ key, replaces }: Draft, receipt: Receipt | undefined): P
 }
 
 function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClose'>) {
+  if (isStandbyCopy({ config }))
+    return (
+      <div class="note attention">
+        <b>This cluster is a standby, so this topic accepts no records.</b>
+        <p>Send them to the source. They arrive here with its next backup.</p>
+      </div>
+    )
   if (config.origin !== null)
     return (
       <div class="note attention">

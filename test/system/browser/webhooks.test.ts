@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { copyOriginOf } from '../../../src/base/standby.ts'
 import { isSignedBy, startReceiver } from '../../services/webhooks/receiver.ts'
 import { startLocalDev } from '../../support/local-broker.ts'
 import { findingsInBothLooks, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
@@ -137,5 +138,16 @@ test('webhooks, traces and restores', WITH_BROWSER, async (t) => {
     await press('Change')
     await dialog.waitFor({ state: 'detached' })
     await ask(url, 'POST /v1/topics/old/records', {})
+  })
+
+  await t.test('a topic says that it is the copy of a standby, or closed for a switch', async () => {
+    await ask(url, 'PUT /v1/topics/copy', { config: { origin: copyOriginOf({ id: 'a', lineage: 'b' }) } })
+    await page.goto(`${url}/console/topics/copy`)
+    await see('until it is promoted')
+    await press('Produce')
+    await dialog.getByText('Send them to the source').waitFor()
+    await ask(url, 'PUT /v1/copy/role', { closedTopics: ['old'] })
+    await page.goto(`${url}/console/topics/old`)
+    await see('This topic is closed for a switch')
   })
 })
