@@ -272,6 +272,9 @@ components:
           format: date-time
           description: When the topic was created.
           example: 2026-01-31T12:00:00.000Z
+        isClosedForSwitch:
+          type: boolean
+          description: Present if the topic accepts no records because another cluster is taking over.
       required:
         - name
         - id
@@ -1161,6 +1164,9 @@ components:
           type: string
           pattern: ^[\da-f-]{1,32}$
           description: The backup that a promotion has chosen.
+        hasKeys:
+          type: boolean
+          description: That promotion has restored API keys, but not yet all topics.
       required:
         - series
         - backup

@@ -4303,6 +4303,9 @@ type Topic struct {
 	// Id The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	Id string `json:"id"`
 
+	// IsClosedForSwitch Present if the topic accepts no records because another cluster is taking over.
+	IsClosedForSwitch *bool `json:"isClosedForSwitch,omitempty"`
+
 	// Name The name of a topic.
 	Name       string      `json:"name"`
 	Partitions []Partition `json:"partitions"`

@@ -3150,6 +3150,8 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt: string;
+            /** @description Present if the topic accepts no records because another cluster is taking over. */
+            isClosedForSwitch?: boolean;
         };
         Partition: {
             /**

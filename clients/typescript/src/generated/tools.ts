@@ -813,6 +813,8 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt: string;
+            /** @description Present if the topic accepts no records because another cluster is taking over. */
+            isClosedForSwitch?: boolean;
         };
         Term: {
             /** @example 5f3a9c01d2e47b68 */
@@ -1356,6 +1358,8 @@ export interface components {
             follower?: string;
             /** @description The backup that a promotion has chosen. */
             pinned?: string;
+            /** @description That promotion has restored API keys, but not yet all topics. */
+            hasKeys?: boolean;
         };
         CopyCut: {
             /** @description A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction. */
