@@ -51,7 +51,7 @@ for (const step of ['API keys', 'last topic'])
 
 test('without an archive target, the follower names an archived topic, and a promotion opens all that have a copy', async (t) => {
   const { source, standby, follower, backUp, catchUp, newFollower, restore, promote } =
-    await startStandbyScene(t, { sourceFlags: { archiveTarget: tempDir(t) } })
+    await startStandbyScene(t, { sourceFlags: { 'archive.target': tempDir(t) } })
   await source.topic('copied', 2, '--set archive=true --set retentionBytes=1GiB')
   await backUp()
   const { failed } = (await follower.follow())!
