@@ -29,7 +29,7 @@ export function NoRows({
   const { phase, reasons } = snapshot
   if (isLive && !isSearch(query) && phase !== 'paused')
     return isRestoring ? (
-      <Empty title="No records have been restored yet" />
+      <Empty title="No records have been copied here yet" />
     ) : snapshot.isComplete ? (
       <Empty title="There are no records, and the topic is closed" />
     ) : (
