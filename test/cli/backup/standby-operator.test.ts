@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readRole } from '../../../src/cli/backup/role.ts'
 import { getTopic } from '../../../src/cli/client/calls.ts'
+import { isProblemWith } from '../../../src/cli/client/errors.ts'
 import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
@@ -56,8 +57,8 @@ test('without an archive target, the follower names an archived topic, and a pro
   await backUp()
   const { failed } = (await follower.follow())!
   assert.deepEqual(
-    failed.map(({ name, error }) => [name, error.code]),
-    [['copied', 'archive-not-ready']],
+    failed.map(({ name, error }) => [name, isProblemWith(error, 'archive-not-ready')]),
+    [['copied', true]],
   )
   await catchUp(await newFollower({ name: 'second', archive: false }))
   await source.topic('recent', 2, '--set archive=true')
