@@ -38,6 +38,8 @@ export interface Target {
   readonly receiverAddress?: string
   /** Starts no new fault until `ended` settles. The simulator needs no such pause, because its faults end by themselves. */
   pauseFaults?(ended: Promise<void>): void
+  /** Crashes a broker in a moment, for a step that comes after the simulator's faults have ended. */
+  crashSoon?(): void
   /** Whether an injected fault explains the text of an 'archive-damaged'. */
   explainsDamage?(text: string): boolean
   /** Undefined once all records are only in the archive. Only the simulator can tell. */

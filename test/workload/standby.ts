@@ -16,11 +16,13 @@ import { segmentsOf } from '../../src/services/log/port/copy.ts'
 import { recordsOfSegment } from '../../src/services/log/records/segments.ts'
 import { Violation } from '../sim/harness/judge.ts'
 import { Backups, despiteObstacles, throwFirst } from './backups.ts'
+import type { Model } from './model.ts'
 import { sleep, type Run } from './stage.ts'
+import { closeUnderLoad, type PlannedSwitch } from './switch.ts'
 
 const BACKUPS_PER_LOAD = 4
 const DELAY_MS_MAX = 2_000
-type Copy = 'promoted' | 'fresh'
+type Copy = 'promoted' | 'fresh' | 'switched'
 
 export class Standby {
   readonly #run: Run
@@ -31,6 +33,7 @@ export class Standby {
   /** The requests that would have opened the topics, by topic. */
   readonly #openings = new Map<string, unknown>()
   #promotion: Promise<Manifest> | undefined
+  #switch: PlannedSwitch | undefined
   #phase: 'following' | 'promoting' | 'promoted' = 'following'
 
   constructor(run: Run) {
@@ -49,7 +52,7 @@ export class Standby {
   }
 
   /** Takes backups during one generation of the topics. Followers outlive it. In the last one, a promotion races with both. */
-  async accompany(isLast: boolean): Promise<void> {
+  async accompany(model: Model, isLast: boolean): Promise<void> {
     const { random } = this.#run
     for (let count = 1; count < BACKUPS_PER_LOAD || this.#followers.length === 0; count++) {
       await Promise.all([this.#backUp(), random.chance(0.2) && this.#backUp()])
@@ -59,9 +62,14 @@ export class Standby {
     if (!isLast) return
     await this.#backUp()
     this.#phase = 'promoting'
-    this.#promotion = this.#promote().finally(() => (this.#phase = 'promoted'))
+    this.#promotion = this.#promote(this.#job, 'promoted').finally(() => (this.#phase = 'promoted'))
     this.#promotion.catch((error: unknown) => this.#run.fail(error))
     await this.#backUp()
+    // Only with this feature do the clients expect closed topics.
+    if (!this.#run.plan.features.includes('closing')) return
+    // A cluster has one role at a time.
+    await this.#promotion
+    this.#switch = await closeUnderLoad(this.#run, model)
   }
 
   /** Call it after the last load. It waits for the promotion, checks it, and deletes its topics. */
@@ -69,6 +77,22 @@ export class Standby {
     const backup = await this.#promotion!
     await Promise.all(this.#followers)
     await this.#compareWith(backup)
+    if (this.#switch !== undefined) await this.#finishSwitch(this.#switch)
+  }
+
+  async #finishSwitch({ store, receipts }: PlannedSwitch): Promise<void> {
+    await this.#promote({ ...this.#job, store }, 'switched')
+    for (const topic of this.#run.topics) {
+      const parts = await this.#takeApart(`${topic}-switched`)
+      const lost = receipts.find(
+        (each) => each.topic === topic && !parts.has(`record ${each.partition}@${each.offset}`),
+      )
+      if (lost !== undefined)
+        throw new Violation(
+          'standby',
+          `a planned switch has lost ${lost.id} at ${topic}/${lost.partition}@${lost.offset}`,
+        )
+    }
   }
 
   async #backUp(): Promise<void> {
@@ -119,14 +143,14 @@ export class Standby {
     )
   }
 
-  #promote(): Promise<Manifest> {
+  #promote(job: RestoringJob, copy: Copy): Promise<Manifest> {
     const { random } = this.#run
-    const spec = this.#specOf('promoted')
+    const spec = this.#specOf(copy)
     return despiteObstacles(async () => {
       for (;;) {
-        const promotion = await Promotion.choose(this.#job, spec).catch((error: Error) =>
+        const promotion = await Promotion.choose(job, spec).catch((error: Error) =>
           isIncomplete(error)
-            ? Promotion.choose(this.#job, { ...spec, backup: this.#backups.id })
+            ? Promotion.choose(job, { ...spec, backup: this.#backups.id })
             : Promise.reject(error),
         )
         const plan = await promotion.plan()
@@ -136,9 +160,9 @@ export class Standby {
           .catch((error: Error) => !isIncomplete(error) && Promise.reject(error))
         // The operator sometimes has to start again after the pin.
         if (!isPinned || random.chance(0.2)) continue
-        const outcome = await promotion.restore(this.#job, plan)
+        const outcome = await promotion.restore(job, plan)
         throwFirst(outcome.failed)
-        await promotion.finish(this.#job, plan, outcome, NO_ACCESS)
+        await promotion.finish(job, plan, outcome, NO_ACCESS)
         return promotion.backup
       }
     })

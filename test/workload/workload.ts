@@ -116,7 +116,7 @@ export class Workload implements Run {
     this.onLoading()
     if (stage.has('archive')) await sleep(stage.consumerDelayMs)
     const ending = sleep(durationMs)
-    const following = this.#standby?.accompany(change === undefined).catch(this.fail)
+    const following = this.#standby?.accompany(stage.model, change === undefined).catch(this.fail)
     if (change === 'restore') {
       for (let count = 0; count < 2 || this.#backups.savedAtMs === undefined; count++) {
         await sleep(this.random.between(0, durationMs / 2))

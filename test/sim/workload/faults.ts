@@ -68,6 +68,16 @@ export function timedFaults(aimed: AimedFaults): Fault<BrokersContext, Simulated
   ]
 }
 
+export function crashSoon(context: BrokersContext, random: Random): void {
+  // The simulator may be stopping a broker to damage its disk, and a restart would get in the way.
+  if (context.swarm.dataLoss !== 'none') return
+  const ids = [...context.brokers.keys()]
+  const any = () => context.brokers.get(random.pick(ids))!
+  context.queue.after(random.between(0, random.pick([30, 300])), () =>
+    atLeader(crash)({ context, random, ids, any, note() {} }),
+  )
+}
+
 function atLeader(inject: (tools: Tools, leader: SimulatedBroker) => void) {
   return (tools: Tools): void => {
     const name = tools.random.pick([

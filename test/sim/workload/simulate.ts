@@ -24,7 +24,7 @@ import { PROGRESS_MAX_MS, type RunOptions } from '../harness/runner.ts'
 import { ArchiveOracle } from './archive-oracle.ts'
 import { SimulatedStore } from './archive-store.ts'
 import { Clone } from './clone.ts'
-import { drawAimedFaults, installInnerFaults, installTinyBlocks, timedFaults } from './faults.ts'
+import { crashSoon, drawAimedFaults, installInnerFaults, installTinyBlocks, timedFaults } from './faults.ts'
 import type { WorkloadMutant } from './mutants/mutant.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 import { virtualizeProcess } from './virtual-process.ts'
@@ -78,6 +78,7 @@ export async function simulate(
       workload = new Workload(
         {
           ...(await targetOf(clients, random)),
+          crashSoon: () => crashSoon(context, random.fork('late crash')),
           explainsDamage: (text) => store?.namesFlipped(text) === true,
           whyNotArchived: () => clone?.whyNotGone() ?? oracle?.whyNotAtRest(),
         },

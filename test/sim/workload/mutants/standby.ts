@@ -2,6 +2,7 @@ import { PartitionSaver } from '../../../../src/cli/backup/save-records.ts'
 import { Follower } from '../../../../src/cli/backup/standby/follower.ts'
 import { Promotion } from '../../../../src/cli/backup/standby/promotion.ts'
 import { settledPart } from '../../../../src/cli/backup/standby/series.ts'
+import { TopicDirectory } from '../../../../src/services/metadata/topics.ts'
 import { wrapping } from '../../harness/mutant.ts'
 import { CALM, type WorkloadMutant } from './mutant.ts'
 
@@ -56,6 +57,18 @@ export const STANDBY_MUTANTS: readonly WorkloadMutant[] = [
       Follower,
       'renew',
       (renew) => (change) => renew(change?.backup === undefined ? change : {}),
+    ),
+  },
+  {
+    name: 'switches-while-open',
+    about: 'A planned switch takes its last backup although the topics still accept records.',
+    ...CALM,
+    plan: { ...CALM.plan, features: ['standby', 'closing'], partitions: 1 },
+    symptom: /a planned switch has lost/,
+    install: wrapping(
+      TopicDirectory,
+      'setRole',
+      (setRole) => (role, by) => setRole({ ...role, closedTopics: [] }, by),
     ),
   },
 ]
