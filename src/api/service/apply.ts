@@ -42,6 +42,8 @@ export function checkReceiver({ ports, principal }: Caller, url: string): Promis
 /** What is left of the limits that a topic's entries count against. Only a caller that can use the cluster's room learns its size. */
 export async function roomAround({ ports, principal, meter }: Caller, name: string) {
   const topic = await ports.topics.find(name, { linearizable: true })
+  // Each shard counts its groups.
+  meter.pay('requestsPerSecond', 1)
   const groups = topic === undefined ? GROUP_LIMITS.groupsPerTopic : await ports.groups.roomFor(topic)
   if (!permits(principal.grants, 'manage', { topic: name })) return { groups }
   const all = ports.webhooks.list()
