@@ -43,6 +43,7 @@ export class JournaledStore extends StoreReader implements LogStore {
   protected readonly guard: IndexGuard
   readonly #scrub: Scrub
   readonly #flusher: IndexFlusher
+  #collector: GarbageCollector | undefined
   #purger: Purger | undefined
   #identity: StoreIdentity
   #assignedLsn = 0
@@ -207,13 +208,13 @@ export class JournaledStore extends StoreReader implements LogStore {
     this.#writer.push({
       operations: [{ type: 'put', key, value }],
       bytes: value.length,
-      needsSync: true,
+      isIsolated: false,
       lsn,
       record: () => {
         this.#lastGroupLsn = lsn
         this.index.recordPersist(group, firstLsn, indexedParts(lsn, group, parts))
         this.#flusher.noticeChange()
-        if (parts.state !== undefined && this.index.trimmed.has(group)) this.#purger?.notice()
+        if (parts.state !== undefined && this.index.trimmed.has(group)) this.#purger?.notice('trim')
       },
       onDurable: write.onDurable,
       onFailed: ignore,
@@ -260,7 +261,7 @@ export class JournaledStore extends StoreReader implements LogStore {
       this.#lastGroupLsn = lsn
       this.index.recordDeletion(number, deleted)
       this.#flusher.addDeleted(number, deleted)
-      this.#purger?.notice()
+      this.#purger?.notice('deletion')
     })
   }
 
@@ -281,7 +282,9 @@ export class JournaledStore extends StoreReader implements LogStore {
   }
 
   async space(): Promise<DiskSpace> {
-    return (await this.#options.space?.()) ?? { freeBytes: Number.MAX_SAFE_INTEGER, full: false }
+    const space = (await this.#options.space?.()) ?? { freeBytes: Number.MAX_SAFE_INTEGER, full: false }
+    this.#collector?.noticeSpace(space)
+    return space
   }
 
   async close(): Promise<void> {
@@ -310,23 +313,20 @@ export class JournaledStore extends StoreReader implements LogStore {
     const { index } = this
     const { journal } = this.#files
     const [writer, flusher, tuning] = [this.#writer, this.#flusher, this.#tuning]
-    const reclaimer = new Reclaimer(journal, {
-      ...this.#options,
-      oldestPendingMs: () => writer.oldestPendingMs,
-    })
+    const reclaimer = new Reclaimer(journal, writer, this.#options)
     const onStopped = (error: unknown) => {
       if (indexDamageOf(error) === undefined) this.#fail(error)
       else this.guard.notice(error)
     }
-    const collector = new GarbageCollector(journal, index, floor, {
+    const collector = new GarbageCollector(index, floor, {
       tuning,
       reclaimer,
-      writer,
       countGroups: () => ({ groupCount: this.#firstLsns.size, lastLsn: this.#assignedLsn }),
       durableLsn: () => Math.max(lastLsn, writer.durableLsn),
       onChange: () => flusher.noticeChange(),
       onStopped,
     })
+    this.#collector = collector
     const unfreed = new Map([...deleted].filter(([, row]) => !row.isFreed))
     const sweeper = new Sweeper(index, collector, { unfreed, stepCountMin: tuning.sweepCountMax })
     flusher.start(sweeper)
@@ -346,7 +346,7 @@ export class JournaledStore extends StoreReader implements LogStore {
         else this.#options.onWarning?.(`Deleted records may remain on the disk. ${error.message}`)
       },
     })
-    if (deleted.size > 0 || index.trimmed.size > 0) this.#purger.notice()
+    if (deleted.size > 0 || index.trimmed.size > 0) this.#purger.notice('deletion')
   }
 
   #writeRecord(encode: (key: Buffer) => Buffer, record: (lsn: number) => void): Promise<void> {

@@ -14,6 +14,11 @@ export interface KeyRange {
   readonly below: Uint8Array
 }
 
+/** No database stores this key, so deleting it changes nothing. It sorts before all others. */
+export const UNUSED_KEY: Uint8Array = Buffer.of(0)
+/** No table reaches into this range, so compacting it only flushes the write buffer. */
+export const EMPTY_RANGE: KeyRange = { from: Buffer.of(0xff), below: Buffer.of(0xff) }
+
 export interface Scan extends KeyRange {
   /** Scan in descending order. */
   readonly reverse?: boolean
@@ -29,6 +34,11 @@ export interface Scan extends KeyRange {
 export interface KeyValue {
   /** Atomic and in order. With `sync`, the batch is durable when the promise resolves. */
   batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void>
+  /**
+   * A synced batch that gets a table of its own, after the reads in progress have ended. No other write may run meanwhile. A database in
+   * memory has no tables, and does not need this.
+   */
+  isolatedBatch?(operations: readonly WriteOperation[]): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   /** Returns the values in the order of `keys`. */
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>
@@ -42,10 +52,10 @@ export interface KeyValue {
    */
   compact(range: KeyRange): Promise<void>
   /**
-   * Waits for the reads in progress, and says whether any read has run since the last call. A read keeps the values and files that it can
-   * see, even during a compaction. A database in memory does not need this.
+   * Waits for the reads in progress. A read keeps the values and files that it can see, even during a compaction. A database in memory does
+   * not need this.
    */
-  outlastReads?(): Promise<boolean>
+  outlastReads?(): Promise<void>
   close(): Promise<void>
 }
 

@@ -27,13 +27,13 @@ export interface StoreTuning {
   /** Garbage collection starts at this many superseded journal records, or when they reach `sweepBytesMin`. */
   readonly sweepCountMin: number
   readonly sweepBytesMin: number
-  /** Journal keys deleted per batch, so that the writer never stalls. Also the minimum budget of index rows for a `Sweeper` step. */
+  /** The garbage records in one page of the collector. Also the minimum budget of index rows for a `Sweeper` step. */
   readonly sweepCountMax: number
   /** Size of the journal range that is compacted at a time. LevelDB rewrites its live records. */
   readonly sweepWindowBytes: number
   /** The most garbage records in a journal range that is compacted at once. Limits the memory for their LSNs and row deletions. */
   readonly sweepWindowCountMax: number
-  /** A range of the journal is compacted only if at least this share of it is garbage. */
+  /** A range of the journal is compacted only if at least this share of it is garbage, or a quarter of that while space is short. */
   readonly sweepShareMin: number
   /** The delay from a deletion or trim to the purge that erases its data from the files. Longer if the last purge rewrote much data. */
   readonly purgeDelayMs: number
@@ -55,7 +55,7 @@ export const DEFAULT_STORE_TUNING: StoreTuning = {
   sweepCountMax: 1_000,
   sweepWindowBytes: 16 * 1024 * 1024,
   sweepWindowCountMax: 50_000,
-  sweepShareMin: 1 / 8,
+  sweepShareMin: 1 / 2,
   purgeDelayMs: 30_000,
 }
 

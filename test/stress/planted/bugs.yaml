@@ -40,11 +40,36 @@ Phase 1 prefers the longest log:
   from: 'order > 0 || (order === 0 && a.lastSlot > b.lastSlot)'
   to: 'a.lastSlot > b.lastSlot'
   caughtBy: consensus/paxos/rules.test
-A journal batch that also deletes garbage is acknowledged without a sync:
+A journal batch is acknowledged without a sync:
   file: src/replication/storage/journal/journal-writer.ts
-  from: 'batch.some(({ item }) => item.needsSync)'
-  to: 'batch.every(({ item }) => item.needsSync)'
+  from: '{ sync: true }'
+  to: '{ sync: false }'
   caughtBy: replication/storage/journal/
+Appends share the batch of a deletion:
+  file: src/replication/storage/journal/journal-writer.ts
+  from: 'if (item.isIsolated) break'
+  to: ''
+  caughtBy: replication/storage/journal/
+Deletions share a table with new records:
+  file: src/replication/storage/journal/journal-writer.ts
+  from: 'this.#journal.isolatedBatch(operations)'
+  to: 'this.#journal.batch(operations, { sync: true })'
+  caughtBy: replication/storage/gc/purger
+The collector raises the floor only once:
+  file: src/replication/storage/gc/collector.ts
+  from: 'if (toLsn > this.#floor.lsn)'
+  to: 'if (this.#floor.lsn === 0)'
+  caughtBy: replication/storage/
+The collector takes a failed compaction for done:
+  file: src/replication/storage/gc/reclaimer.ts
+  from: 'syncCount + 2'
+  to: 'syncCount'
+  caughtBy: replication/storage/gc/collector
+The collector leaves garbage on a disk that is filling up:
+  file: src/replication/storage/journaled-store.ts
+  from: 'this.#collector?.noticeSpace(space)'
+  to: ''
+  caughtBy: replication/storage/gc/collector
 Replacing a file syncs the file instead of its folder, so a power cut can undo the rename:
   file: src/base/files.ts
   from: ': syncFolder(dirname(path)))'

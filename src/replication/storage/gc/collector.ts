@@ -1,7 +1,9 @@
+import { inParts } from '../../../base/collections.ts'
 import type { GroupId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { DiskSpace } from '../folder.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { encodeFloor, readGarbage, type Floor } from '../index/rows.ts'
-import type { JournalWriter } from '../journal/journal-writer.ts'
 import type { KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { StoreTuning } from '../options.ts'
@@ -18,6 +20,10 @@ const WINDOW_SHARE = 1 / 8
 const WINDOW_GROWTH_MAX = 8
 /** A new pass starts when the new garbage reaches this share of the garbage that the last pass left. */
 const GROWTH_SHARE = 1 / 4
+/** While space is short, a window needs only this part of the usual share of garbage. */
+const SHORT_SPACE_FACTOR = 1 / 4
+/** Appends wait while one batch deletes this many pages of garbage. */
+const DELETED_PAGES_MAX = 8
 /** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
 const FREED_GROUPS_MAX = 64
 
@@ -27,7 +33,6 @@ export interface CollectorOptions {
   /** The number of existing groups, and the LSN at which that number is valid. */
   readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
   readonly durableLsn: () => number
-  readonly writer: JournalWriter
   /** Called after the collector has buffered changes to the index, so that they get flushed. */
   readonly onChange: () => void
   /** Called when a pass fails. Collection then stops until a restart, because the index's list of garbage may be wrong. */
@@ -56,20 +61,19 @@ interface Window {
 export class GarbageCollector {
   /** Whether the journal may hold garbage that the index does not list, as after a power failure. An explicit purge then scans for it. */
   mayHaveLeaks = true
-  readonly #journal: KeyValue
   readonly #index: LogIndex
   readonly #options: CollectorOptions
   #floor: Floor
-  /** True until the first pass, because the amount of garbage left by the previous process is unknown. */
-  #isUncounted = true
+  /** Whether the next pass needs no new garbage. At first, the amount that the previous process has left is unknown. */
+  #isRequested = true
+  #isSpaceShort = false
   /** Garbage that the last pass found but did not free. */
   #left = { count: 0, bytes: 0 }
   readonly #freedGroups: GroupId[] = []
   #running: Promise<void> | undefined
   readonly #reclaimer: Reclaimer
 
-  constructor(journal: KeyValue, index: LogIndex, floor: Floor, options: CollectorOptions) {
-    this.#journal = journal
+  constructor(index: LogIndex, floor: Floor, options: CollectorOptions) {
     this.#index = index
     this.#floor = floor
     this.#options = options
@@ -87,6 +91,15 @@ export class GarbageCollector {
       .finally(() => (this.#running = undefined))
   }
 
+  /** Garbage may wait for its neighbours to expire only while the disk has twice as much room left. */
+  noticeSpace({ full, freeBytes, reserveBytes = 0 }: DiskSpace): void {
+    const wasShort = this.#isSpaceShort
+    this.#isSpaceShort = full || freeBytes - reserveBytes < 2 * this.#left.bytes
+    if (!this.#isSpaceShort) return
+    this.#isRequested ||= !wasShort
+    this.startWhenDue()
+  }
+
   /** Requests a compaction of the group's index ranges, in which the next index batch deletes many rows. */
   addFreedGroup(group: GroupId): void {
     if (this.#freedGroups.length < FREED_GROUPS_MAX) this.#freedGroups.push(group)
@@ -102,7 +115,7 @@ export class GarbageCollector {
     const { sweepCountMin, sweepBytesMin } = this.#options.tuning
     const { count, bytes } = this.#index.newGarbage
     return (
-      this.#isUncounted ||
+      this.#isRequested ||
       this.#freedGroups.length > 0 ||
       count >= Math.max(sweepCountMin, this.#left.count * GROWTH_SHARE) ||
       bytes >= Math.max(sweepBytesMin, this.#left.bytes * GROWTH_SHARE)
@@ -110,18 +123,16 @@ export class GarbageCollector {
   }
 
   async #collect(): Promise<void> {
-    this.#isUncounted = false
+    this.#isRequested = false
     const newBytes = this.#index.newGarbage.bytes
     this.#index.newGarbage = { count: 0, bytes: 0 }
     const left = { count: 0, bytes: 0 }
-    const hasGarbage = (await this.#garbage(1, this.#options.durableLsn(), 1)).length > 0
-    if (!hasGarbage && this.#freedGroups.length === 0) return
-    const floorLsn = await this.#prepare()
+    await this.#reclaimer.inTurn(() => this.#compactFreedGroups())
     // Size each journal range to compact by the new garbage, including what appears during this pass: with a short retention, most of it.
     const windowBytes = () => this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
-    await this.#eachWindow(floorLsn, windowBytes, async (window) => {
-      if (window.garbageBytes >= window.bytes * this.#options.tuning.sweepShareMin)
-        return await this.#free(window, floorLsn)
+    await this.#eachWindow(windowBytes, async (window) => {
+      const shareMin = this.#options.tuning.sweepShareMin * (this.#isSpaceShort ? SHORT_SPACE_FACTOR : 1)
+      if (window.garbageBytes >= window.bytes * shareMin) return await this.#free(window)
       left.count += window.lsns.length
       left.bytes += window.garbageBytes
     })
@@ -130,44 +141,27 @@ export class GarbageCollector {
 
   /** Frees all records that the index lists as garbage, however sparse they are. Returns the live bytes that this has rewritten. */
   async freeAll(): Promise<number> {
-    const floorLsn = await this.#prepare()
     let liveBytes = 0
     await this.#eachWindow(
-      floorLsn,
       () => this.#options.tuning.sweepWindowBytes,
       async (window) => {
-        const bytes = await this.#bytesOf(window.fromLsn, window.lsns.at(-1) ?? window.fromLsn)
+        const bytes = await this.#reclaimer.bytesOf(window.fromLsn, window.lsns.at(-1) ?? window.fromLsn)
         liveBytes += Math.max(0, bytes - window.garbageBytes) + TABLE_BYTES
-        await this.#free(window, floorLsn)
+        await this.#free(window)
       },
     )
     this.#left = { count: 0, bytes: 0 }
     return liveBytes
   }
 
-  /** Flushes the index and the journal to disk before a pass. Returns the highest LSN that may be deleted. */
-  #prepare(): Promise<number> {
-    return this.#reclaimer.inTurn(async () => {
-      await this.#index.settle()
-      await this.#compactFreedGroups()
-      const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
-      // Flush first: LevelDB frees a value's space only if the value was in a table file before its delete was written.
-      await this.#reclaimer.flush(this.#journal)
-      return floorLsn
-    })
-  }
-
-  async #eachWindow(
-    floorLsn: number,
-    windowBytes: () => number,
-    take: (window: Window) => Promise<void>,
-  ): Promise<void> {
-    for (let fromLsn = 1; fromLsn <= floorLsn && !this.#reclaimer.isStopped;) {
+  async #eachWindow(windowBytes: () => number, take: (window: Window) => Promise<void>): Promise<void> {
+    const lastLsn = Math.min(this.#index.flushedLsn, this.#options.durableLsn() - 1)
+    for (let fromLsn = 1; fromLsn <= lastLsn && !this.#reclaimer.isStopped;) {
       const from = fromLsn
       fromLsn = await this.#reclaimer.inTurn(async () => {
-        const window = await this.#nextWindow(from, floorLsn, windowBytes())
+        const window = await this.#nextWindow(from, lastLsn, windowBytes())
         if (window !== undefined) await take(window)
-        return (window?.toLsn ?? floorLsn) + 1
+        return (window?.toLsn ?? lastLsn) + 1
       })
     }
   }
@@ -181,16 +175,16 @@ export class GarbageCollector {
   }
 
   /** Returns the next journal range to consider for compaction. It starts with the first garbage record at or after `fromLsn`. */
-  async #nextWindow(fromLsn: number, floorLsn: number, windowBytes: number): Promise<Window | undefined> {
+  async #nextWindow(fromLsn: number, lastLsn: number, windowBytes: number): Promise<Window | undefined> {
     const { sweepCountMax, sweepWindowCountMax } = this.#options.tuning
-    const first = (await this.#garbage(fromLsn, floorLsn, 1))[0]
+    const first = (await this.#garbage(fromLsn, lastLsn, 1))[0]
     if (first === undefined) return undefined
     const start = numberOf(first.key)
-    let toLsn = floorLsn
-    let bytes = await this.#bytesOf(start, toLsn)
+    let toLsn = lastLsn
+    let bytes = await this.#reclaimer.bytesOf(start, toLsn)
     while (bytes > windowBytes && toLsn > start) {
       toLsn = start + Math.floor((toLsn - start) / 2)
-      bytes = await this.#bytesOf(start, toLsn)
+      bytes = await this.#reclaimer.bytesOf(start, toLsn)
     }
     const measuredLsn = toLsn
     const lsns: number[] = []
@@ -210,20 +204,19 @@ export class GarbageCollector {
       if (rowKeys.length >= sweepWindowCountMax) toLsn = from - 1
     }
     // If `sweepWindowCountMax` cut the LSN range short, measure its size on disk again. Otherwise its share of garbage would seem too low.
-    if (toLsn < measuredLsn) bytes = await this.#bytesOf(start, toLsn)
+    if (toLsn < measuredLsn) bytes = await this.#reclaimer.bytesOf(start, toLsn)
     return { fromLsn: start, toLsn, lsns, rowKeys, garbageBytes, bytes }
   }
 
-  async #free(window: Window, floorLsn: number): Promise<void> {
+  async #free(window: Window): Promise<void> {
     await this.#reclaimer.yieldToWrites()
     if (this.#reclaimer.isStopped) return
-    await this.#raiseFloor(floorLsn)
-    const { sweepCountMax } = this.#options.tuning
-    await this.#reclaimer.supersede(async () => {
-      for (let at = 0; at < window.lsns.length; at += sweepCountMax)
-        await this.#options.writer.delete(window.lsns.slice(at, at + sweepCountMax).map(recordKey))
-    })
-    await this.#reclaimer.reclaim({ fromLsn: window.fromLsn, toLsn: window.lsns.at(-1) ?? window.fromLsn })
+    const toLsn = window.lsns.at(-1) ?? window.fromLsn
+    if (toLsn > this.#floor.lsn) await this.#raiseFloor()
+    invariant(toLsn <= this.#floor.lsn, 'Only records at or below the floor are deleted.', toLsn)
+    for (const lsns of inParts(window.lsns, this.#options.tuning.sweepCountMax * DELETED_PAGES_MAX))
+      await this.#reclaimer.amend(lsns.map((lsn) => ({ type: 'del', key: recordKey(lsn) })))
+    await this.#reclaimer.reclaim({ fromLsn: window.fromLsn, toLsn })
     if (window.lsns.length < window.rowKeys.length) this.mayHaveLeaks = true
     this.#index.pending.addOperations(window.rowKeys.map((key) => ({ type: 'del', key })))
     this.#options.onChange()
@@ -242,15 +235,13 @@ export class GarbageCollector {
     return this.#index.base.scan({ from: garbageKey(fromLsn), below: garbageKey(toLsn + 1), countMax })
   }
 
-  #bytesOf(fromLsn: number, toLsn: number): Promise<number> {
-    return this.#journal.sizeOf({ from: recordKey(fromLsn), below: recordKey(toLsn + 1) })
-  }
-
-  async #raiseFloor(lsn: number): Promise<void> {
-    if (lsn <= this.#floor.lsn) return
+  /** Raises the floor as far as possible, because making the index durable rewrites a part of it. */
+  async #raiseFloor(): Promise<void> {
+    await this.#index.settle()
+    const lsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
     const { groupCount, lastLsn } = this.#options.countGroups()
     const floor = { lsn, groupCount, atLsn: lastLsn }
-    await this.#options.writer.put(FLOOR_KEY, encodeFloor(FLOOR_KEY, floor))
+    await this.#reclaimer.amend([{ type: 'put', key: FLOOR_KEY, value: encodeFloor(FLOOR_KEY, floor) }])
     this.#floor = floor
   }
 }

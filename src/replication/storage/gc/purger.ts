@@ -4,23 +4,29 @@ import { firstSlotOf, type GroupLog } from '../index/group-log.ts'
 import type { IndexFlusher } from '../index/index-flusher.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import type { JournalWriter } from '../journal/journal-writer.ts'
-import type { KeyValue } from '../key-value.ts'
+import { EMPTY_RANGE, operationBytes, type KeyValue, type WriteOperation } from '../key-value.ts'
 import { INDEX_TAG, numberOf, recordKey, tagRange } from '../keys.ts'
 import type { StoreOptions } from '../options.ts'
 import { DamagedStoreError, storeStopped } from '../storage-errors.ts'
 import { BackgroundPace } from './background-pace.ts'
 import type { GarbageCollector } from './collector.ts'
-import { TABLE_BYTES, type Reclaimer } from './reclaimer.ts'
+import { TABLE_BYTES, type LsnRange, type Reclaimer } from './reclaimer.ts'
 import { markLeaks } from './leaks.ts'
 import { blanked, findPartialRuns, type PartialRun } from './partial-runs.ts'
 import type { Sweeper } from './sweeper.ts'
 
-/** The average rate at which automatic purges may rewrite live data. */
-const BYTES_PER_MS = 1024
+/**
+ * The average rate at which automatic purges may rewrite live data, by their cause. Retention trims all the time, and the neighbours of
+ * its records soon expire too.
+ */
+const BYTES_PER_MS = { deletion: 1024, trim: 128 } as const
+type Cause = keyof typeof BYTES_PER_MS
 /** The longest pause between automatic purges, even if that exceeds the rate above. */
 const REST_MS_MAX = 24 * 3_600_000
 /** The longest pause between two requested purges. Normally the pause is three times as long as the last purge took. */
 const REQUEST_REST_MS_MAX = 60_000
+/** Appends wait while one batch writes about this much. */
+const BLANKED_BYTES_MAX = 512 * 1024
 const SCAN_PAGE = { countMax: 1_024, bytesMax: 4 * 1024 * 1024 }
 
 export interface PurgerParts extends Pick<StoreOptions, 'nowMs' | 'schedule'> {
@@ -43,10 +49,12 @@ export class Purger {
   /** The log start up to which each group has been purged. */
   readonly #purgedTo = new WeakMap<GroupLog, number>()
   readonly #turns = new SerialQueue()
-  /** The time of the oldest deletion or trim that no purge has started to handle. */
-  #noticedAtMs = Infinity
-  #isScheduled = false
-  #restsUntilMs = { timed: 0, requested: 0 }
+  /** The times of the oldest deletion and trim that no purge has started to handle. */
+  readonly #noticedAtMs = new Map<Cause, number>()
+  /** The causes that have a timer or a running purge. */
+  readonly #scheduled = new Set<Cause>()
+  #lastRewrite = { atMs: 0, bytes: 0 }
+  #nextRequestMs = 0
 
   constructor(parts: PurgerParts) {
     this.#parts = parts
@@ -54,19 +62,19 @@ export class Purger {
   }
 
   /** Schedules an automatic purge. Call it when a group was deleted or trimmed, and at startup if one may have been. */
-  notice(): void {
-    this.#noticedAtMs = Math.min(this.#noticedAtMs, this.#parts.nowMs())
-    if (!this.#isScheduled) this.#startWhenDue()
+  notice(cause: Cause): void {
+    if (!this.#noticedAtMs.has(cause)) this.#noticedAtMs.set(cause, this.#parts.nowMs())
+    if (!this.#scheduled.has(cause)) this.#startWhenDue(cause)
   }
 
   /** Resolves when no file holds the entries that were deleted, trimmed or replaced before the call. Concurrent calls share the work. */
   readonly purge = sharedRun(async () => {
     const { nowMs, collector } = this.#parts
-    await this.#rest.pause(this.#restsUntilMs.requested - nowMs())
+    await this.#rest.pause(this.#nextRequestMs - nowMs())
     const startedAtMs = nowMs()
-    do await this.#inTurn(true)
+    do await this.#inTurn(() => this.#run(true))
     while (collector.mayHaveLeaks)
-    this.#restsUntilMs.requested = nowMs() + Math.min(3 * (nowMs() - startedAtMs), REQUEST_REST_MS_MAX)
+    this.#nextRequestMs = nowMs() + Math.min(3 * (nowMs() - startedAtMs), REQUEST_REST_MS_MAX)
   })
 
   /** Stops purging. Resolves when the current step is finished. */
@@ -76,19 +84,27 @@ export class Purger {
     await this.#turns.run(async () => {})
   }
 
-  #startWhenDue(): void {
-    const { nowMs, schedule, delayMs, reclaimer } = this.#parts
-    const waitMs = Math.max(this.#noticedAtMs + delayMs, this.#restsUntilMs.timed) - nowMs()
-    this.#isScheduled = waitMs !== Infinity && !reclaimer.isStopped
-    if (!this.#isScheduled) return
-    const again = () => this.#startWhenDue()
-    if (waitMs > 0) schedule(again, Math.ceil(waitMs))
-    else void this.#inTurn(false).then(again, again)
+  #startWhenDue(cause: Cause): void {
+    const waitMs = this.#waitMs(cause)
+    if (waitMs === Infinity || this.#parts.reclaimer.isStopped) return void this.#scheduled.delete(cause)
+    this.#scheduled.add(cause)
+    const again = () => this.#startWhenDue(cause)
+    // Another purge may have done the work before this one has its turn.
+    const runIfDue = async () => (this.#waitMs(cause) > 0 ? undefined : this.#run(false))
+    if (waitMs > 0) this.#parts.schedule(again, Math.ceil(waitMs))
+    else void this.#inTurn(runIfDue).then(again, again)
   }
 
-  async #inTurn(findsLeaks: boolean): Promise<void> {
+  #waitMs(cause: Cause): number {
+    const { atMs, bytes } = this.#lastRewrite
+    const restedAtMs = atMs + Math.min(bytes / BYTES_PER_MS[cause], REST_MS_MAX)
+    const dueAtMs = (this.#noticedAtMs.get(cause) ?? Infinity) + this.#parts.delayMs
+    return Math.max(dueAtMs, restedAtMs) - this.#parts.nowMs()
+  }
+
+  async #inTurn(run: () => Promise<void>): Promise<void> {
     try {
-      await this.#turns.run(() => this.#run(findsLeaks))
+      await this.#turns.run(run)
     } catch (error) {
       if (!this.#parts.reclaimer.isStopped) this.#parts.onFailed(error)
       throw error
@@ -100,7 +116,7 @@ export class Purger {
     this.#checkRunning()
     // Wait for the queued writes. `drained` ends the wait if the writer fails and drops its callbacks.
     await Promise.race([new Promise<void>((resolve) => writer.afterPending(resolve)), writer.drained()])
-    this.#noticedAtMs = Infinity
+    this.#noticedAtMs.clear()
     const trimmed = Array.from(index.groups.values(), (log) => ({ log, firstSlot: firstSlotOf(log) })).filter(
       ({ log, firstSlot }) => firstSlot > (this.#purgedTo.get(log) ?? 1),
     )
@@ -118,15 +134,20 @@ export class Purger {
     }
     // Flush again: a trim during this purge may have turned a partly trimmed journal record into garbage.
     await this.#flushIndex()
-    const rewrittenBytes = (await collector.freeAll()) + partialRuns.length * TABLE_BYTES
-    this.#restsUntilMs.timed = nowMs() + Math.min(rewrittenBytes / BYTES_PER_MS, REST_MS_MAX)
-    const [damagedLsn] = await this.#blank(partialRuns)
+    const estimate = (await collector.freeAll()) + partialRuns.length * TABLE_BYTES
+    this.#lastRewrite = {
+      atMs: nowMs(),
+      bytes: Math.min(estimate, await reclaimer.bytesOf(0, index.recordedLsn)),
+    }
+    const damaged: number[] = []
+    for (const range of await reclaimer.join(partialRuns.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
+      damaged.push(...(await reclaimer.inTurn(() => this.#blank(range, partialRuns))))
     await reclaimer.confirm()
     await reclaimer.inTurn(() => this.#dropOldFiles())
     this.#checkRunning()
-    if (damagedLsn !== undefined)
+    if (damaged.length > 0)
       throw new DamagedStoreError(
-        `Journal record ${damagedLsn} is damaged, and may hold trimmed records. Drain the broker, so that its replicas are deleted.`,
+        `Journal record ${damaged[0]} is damaged, and may hold trimmed records. Drain the broker, so that its replicas are deleted.`,
       )
     for (const { log, firstSlot } of trimmed) this.#purgedTo.set(log, firstSlot)
   }
@@ -161,23 +182,24 @@ export class Purger {
    * Zeroes the dead entries in journal records that must stay, and returns the LSNs of damaged records. It never overlaps with the garbage
    * collector, or it could write back a record that was just deleted.
    */
-  async #blank(partialRuns: readonly PartialRun[]): Promise<number[]> {
-    const { journal, writer, reclaimer } = this.#parts
+  async #blank(range: LsnRange, partialRuns: readonly PartialRun[]): Promise<number[]> {
+    const { journal, reclaimer } = this.#parts
     const damaged: number[] = []
-    for (const partial of partialRuns) {
+    const puts: WriteOperation[] = []
+    const inRange = partialRuns.filter(({ lsn }) => lsn >= range.fromLsn && lsn <= range.toLsn)
+    for (const partial of inRange.toSorted((a, b) => a.lsn - b.lsn)) {
       this.#checkRunning()
-      await reclaimer.inTurn(async () => {
-        const key = recordKey(partial.lsn)
-        const old = await journal.get(key)
-        if (old === undefined) return
-        const value = blanked(partial, old)
-        if (value === undefined) damaged.push(partial.lsn)
-        else if (!value.equals(old)) await reclaimer.supersede(() => writer.put(key, value))
-      })
+      const key = recordKey(partial.lsn)
+      const old = await journal.get(key)
+      if (old === undefined) continue
+      const value = blanked(partial, old)
+      if (value === undefined) damaged.push(partial.lsn)
+      else if (!value.equals(old)) puts.push({ type: 'put', key, value })
+      if (operationBytes(puts) >= BLANKED_BYTES_MAX) await reclaimer.amend(puts.splice(0))
     }
-    // Compact all these records, even unchanged ones: they may have been zeroed just before a crash.
-    for (const range of await reclaimer.join(partialRuns.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
-      if (!reclaimer.isStopped) await reclaimer.inTurn(() => reclaimer.reclaim(range))
+    if (puts.length > 0) await reclaimer.amend(puts)
+    // Even unchanged records are compacted: they may have been zeroed just before a crash.
+    await reclaimer.reclaim(range)
     return damaged
   }
 
@@ -186,16 +208,16 @@ export class Purger {
    * both a row and its deletion. To make LevelDB rewrite such tables, this deletes and compacts a dummy key within their range.
    */
   async #dropOldFiles(): Promise<void> {
-    const { journal, index, reclaimer } = this.#parts
+    const { index, reclaimer } = this.#parts
     const { from: unused } = tagRange(INDEX_TAG.HEAD, INDEX_TAG.HEAD)
     await index.base.outlastReads?.()
+    await index.settle()
     await index.base.batch([{ type: 'del', key: unused }], { sync: false })
     await reclaimer.compact(index.base, { from: unused, below: unused })
     await reclaimer.compact(index.base, tagRange(INDEX_TAG.MACHINE, INDEX_TAG.MACHINE + 1))
-    for (const database of [journal, index.base]) {
-      await database.outlastReads?.()
-      await reclaimer.flush(database)
-    }
+    await index.base.outlastReads?.()
+    await reclaimer.compact(index.base, EMPTY_RANGE)
+    await reclaimer.finish()
   }
 
   #checkRunning(): void {

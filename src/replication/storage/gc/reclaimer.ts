@@ -1,7 +1,9 @@
 import { SerialQueue } from '../../../base/time/serial-queue.ts'
-import type { KeyRange, KeyValue } from '../key-value.ts'
-import { FLOOR_KEY, recordKey } from '../keys.ts'
-import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts'
+import type { JournalWriter } from '../journal/journal-writer.ts'
+import { EMPTY_RANGE, UNUSED_KEY, type KeyRange, type KeyValue, type WriteOperation } from '../key-value.ts'
+import { recordKey } from '../keys.ts'
+import type { StoreOptions } from '../options.ts'
+import { BackgroundPace } from './background-pace.ts'
 
 /** LevelDB rewrites whole tables of about this size. */
 export const TABLE_BYTES = 2 * 1024 * 1024
@@ -17,14 +19,16 @@ export interface LsnRange {
 /** Makes LevelDB drop superseded values from its files (../LEVELDB.md), at a pace that leaves the disk to the writers. */
 export class Reclaimer extends BackgroundPace {
   readonly #journal: KeyValue
+  readonly #writer: JournalWriter
   readonly #nowMs: () => number
   readonly #turns = new SerialQueue()
   /** The ranges that were compacted only once. `confirm` compacts them again, because one compaction can miss a table. */
   #unconfirmed: LsnRange[] = []
 
-  constructor(journal: KeyValue, options: BackgroundPaceOptions & { readonly nowMs: () => number }) {
-    super(options)
+  constructor(journal: KeyValue, writer: JournalWriter, options: Pick<StoreOptions, 'nowMs' | 'schedule'>) {
+    super({ schedule: options.schedule, oldestPendingMs: () => writer.oldestPendingMs })
     this.#journal = journal
+    this.#writer = writer
     this.#nowMs = options.nowMs
   }
 
@@ -45,23 +49,33 @@ export class Reclaimer extends BackgroundPace {
     return this.paced(() => database.compact(range))
   }
 
-  /** Writes the database's buffer to a table, and deletes its log and the files that are no longer read. */
-  flush(database: KeyValue): Promise<void> {
-    return this.compact(database, { from: FLOOR_KEY, below: FLOOR_KEY })
+  /** Overwrites or deletes old keys of the journal. */
+  amend(operations: readonly WriteOperation[]): Promise<void> {
+    return this.paced(async () => {
+      // Appends continue during this flush, and then have to wait only for that of an almost empty buffer.
+      await this.#journal.compact(EMPTY_RANGE)
+      await this.#writer.amend(operations)
+    })
   }
 
-  /**
-   * Runs `write`, which deletes or overwrites journal records, and repeats it if a read may have overlapped. During a read, LevelDB may put
-   * the old and the new value into a table of the lowest level, and only another write makes it rewrite that table.
-   */
-  async supersede(write: () => Promise<void>): Promise<void> {
-    await write()
-    if ((await this.#journal.outlastReads?.()) === true) await write()
+  /** Throws if a compaction of the journal has failed. It also deletes the files that reads have kept. */
+  finish(): Promise<void> {
+    return this.amend([{ type: 'del', key: UNUSED_KEY }])
   }
 
   async reclaim(range: LsnRange): Promise<void> {
-    await this.compact(this.#journal, keysOf(range))
+    const syncCount = await this.paced(async () => {
+      await this.#journal.compact(keysOf(range))
+      return this.#writer.syncCount
+    })
+    // Any append that began after the compaction proves its success. The first one to end may have begun earlier.
+    if (this.#writer.syncCount < syncCount + 2) await this.finish()
     this.confirmLater(range)
+  }
+
+  /** The approximate size on disk, including garbage. */
+  bytesOf(fromLsn: number, toLsn: number): Promise<number> {
+    return this.#journal.sizeOf(keysOf({ fromLsn, toLsn }))
   }
 
   confirmLater(range: LsnRange): void {
@@ -79,7 +93,6 @@ export class Reclaimer extends BackgroundPace {
 
   /** Joins ranges that lie close together, because every compaction costs a flush. */
   async join(ranges: readonly LsnRange[]): Promise<LsnRange[]> {
-    const bytesOf = (fromLsn: number, toLsn: number) => this.#journal.sizeOf(keysOf({ fromLsn, toLsn }))
     const joined: LsnRange[] = []
     for (const range of ranges.toSorted((a, b) => a.fromLsn - b.fromLsn)) {
       if (this.isStopped) break
@@ -87,8 +100,8 @@ export class Reclaimer extends BackgroundPace {
       if (last !== undefined && range.toLsn <= last.toLsn) continue
       const isClose =
         last !== undefined &&
-        (range.fromLsn <= last.toLsn || (await bytesOf(last.toLsn, range.fromLsn)) <= TABLE_BYTES) &&
-        (await bytesOf(last.fromLsn, range.toLsn)) <= RANGE_BYTES_MAX
+        (range.fromLsn <= last.toLsn || (await this.bytesOf(last.toLsn, range.fromLsn)) <= TABLE_BYTES) &&
+        (await this.bytesOf(last.fromLsn, range.toLsn)) <= RANGE_BYTES_MAX
       if (isClose) joined[joined.length - 1] = { fromLsn: last.fromLsn, toLsn: range.toLsn }
       else joined.push(range)
     }

@@ -126,6 +126,11 @@ export class LogIndex {
     this.flushing = undefined
   }
 
+  /** The LSN up to which the written batches cover the journal. */
+  get flushedLsn(): number {
+    return this.#flushedLsn
+  }
+
   /** Makes all written batches durable now, so that the garbage collector may delete superseded journal records up to their LSN. */
   async settle(): Promise<void> {
     const written = { number: this.#number, lsn: this.#flushedLsn }

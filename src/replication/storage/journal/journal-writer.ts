@@ -7,8 +7,8 @@ import type { StoreOptions, StoreTuning } from '../options.ts'
 export interface JournalItem {
   readonly operations: readonly WriteOperation[]
   readonly bytes: number
-  /** False for deletions of garbage, which are simply repeated if a crash undoes them. */
-  readonly needsSync: boolean
+  /** The item changes old keys, so it must share neither a batch nor a table with new records. */
+  readonly isIsolated: boolean
   /** The journal record's LSN. 0 for other writes, such as deletions of garbage. */
   readonly lsn: number
   /** Updates the index. Runs before any `onDurable` of the batch. */
@@ -84,16 +84,15 @@ export class JournalWriter {
   put(key: Uint8Array, value: Uint8Array, lsn = 0, record = () => {}): Promise<void> {
     const operations = [{ type: 'put', key, value }] as const
     return new Promise((onDurable, onFailed) => {
-      this.push({ operations, bytes: value.length, needsSync: true, lsn, record, onDurable, onFailed })
+      this.push({ operations, bytes: value.length, isIsolated: false, lsn, record, onDurable, onFailed })
     })
   }
 
-  /** Deletes garbage without a sync. */
-  delete(keys: readonly Uint8Array[]): Promise<void> {
-    const operations = keys.map((key): WriteOperation => ({ type: 'del', key }))
+  /** Overwrites or deletes old keys, and resolves when that is durable. Appends wait meanwhile (../gc/DESIGN.md#isolated-writes). */
+  amend(operations: readonly WriteOperation[]): Promise<void> {
     const bytes = operationBytes(operations)
     return new Promise((onDurable, onFailed) => {
-      this.push({ operations, bytes, needsSync: false, lsn: 0, record: () => {}, onDurable, onFailed })
+      this.push({ operations, bytes, isIsolated: true, lsn: 0, record: () => {}, onDurable, onFailed })
     })
   }
 
@@ -144,18 +143,20 @@ export class JournalWriter {
     this.#inFlight = batch
     const operations =
       batch.length === 1 ? (batch[0]?.item.operations ?? []) : batch.flatMap(({ item }) => item.operations)
-    const sync = batch.some(({ item }) => item.needsSync)
+    const { isIsolated } = batch[0]!.item
     const startedAtMs = this.#options.nowMs()
     try {
-      await this.#journal.batch(operations, { sync })
+      if (isIsolated && this.#journal.isolatedBatch !== undefined)
+        await this.#journal.isolatedBatch(operations)
+      else await this.#journal.batch(operations, { sync: true })
       if (this.#failure !== undefined) return
-      this.#finish(batch, sync, this.#options.nowMs() - startedAtMs)
+      this.#finish(batch, isIsolated, this.#options.nowMs() - startedAtMs)
     } catch (error) {
       this.#options.fail(asError(error))
     }
   }
 
-  #finish(batch: readonly Queued[], sync: boolean, durationMs: number): void {
+  #finish(batch: readonly Queued[], isIsolated: boolean, durationMs: number): void {
     let bytes = 0
     for (const { item, afterwards } of batch) {
       bytes += item.bytes
@@ -170,7 +171,7 @@ export class JournalWriter {
     this.#inFlight = []
     this.pendingBytes -= bytes
     this.journalBytes += bytes
-    if (sync) {
+    if (!isIsolated) {
       this.syncCount++
       this.syncedWriteCount += batch.length
       this.#options.onSync?.({ durationMs, writeCount: batch.length, bytes })
@@ -185,9 +186,10 @@ export class JournalWriter {
     let bytes = 0
     let count = 0
     for (const { item } of this.#queue) {
-      if (count > 0 && bytes + item.bytes > this.#options.tuning.batchBytesMax) break
+      if (count > 0 && (item.isIsolated || bytes + item.bytes > this.#options.tuning.batchBytesMax)) break
       bytes += item.bytes
       count++
+      if (item.isIsolated) break
     }
     return this.#queue.splice(0, count)
   }

@@ -5,7 +5,15 @@ import { codeOf } from '../../../base/errors.ts'
 import { removeDurably, syncFolder } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
 import { DataFolderError } from '../storage-errors.ts'
-import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../key-value.ts'
+import {
+  EMPTY_RANGE,
+  UNUSED_KEY,
+  type KeyRange,
+  type KeyValue,
+  type WriteOperation,
+  type Pair,
+  type Scan,
+} from '../key-value.ts'
 
 /** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
 type Database = Level<Uint8Array, Uint8Array> & {
@@ -20,14 +28,14 @@ export interface LevelOptions {
   readonly mayCreate: boolean
   /** Also syncs the batches for which the caller does not ask it. */
   readonly syncsAll?: boolean
+  /** Its tables must not overlap (../gc/DESIGN.md#isolated-writes). So `compact` writes nothing, and only the next batch reveals its failure. */
+  readonly isSequential?: boolean
   /** Creates the error that a read throws when LevelDB reports damaged files. */
   readonly damaged: (reason: string) => Error
   /** Runs after `close`, unless a write has failed. */
   readonly onClosed?: () => Promise<void>
 }
 
-/** An unused key that sorts before all keys of `keys.ts`. */
-const NO_KEY = Buffer.from([0])
 /** LevelDB messages that indicate damaged files. They come with various error codes. */
 const DAMAGE = /Corruption|No such file|Invalid argument|Input\/output error/
 
@@ -43,7 +51,6 @@ export class LevelKeyValue implements KeyValue {
   readonly #folder: string
   readonly #options: LevelOptions
   readonly #reads = new Set<Promise<unknown>>()
-  #hasRead = false
   #hasFailed = false
   #database: Database
 
@@ -78,6 +85,14 @@ export class LevelKeyValue implements KeyValue {
       this.#hasFailed = true
       throw error
     }
+  }
+
+  async isolatedBatch(operations: readonly WriteOperation[]): Promise<void> {
+    await this.compact(EMPTY_RANGE)
+    await this.batch(operations, { sync: true })
+    // For the snapshot of an earlier read, a compaction would keep each old value beside its replacement, and never merge them later.
+    await this.outlastReads()
+    await this.compact(EMPTY_RANGE)
   }
 
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -127,14 +142,11 @@ export class LevelKeyValue implements KeyValue {
    */
   async compact(range: KeyRange): Promise<void> {
     await this.#database.compactRange(range.from, range.below)
-    await this.#database.del(NO_KEY)
+    if (this.#options.isSequential !== true) await this.#database.del(UNUSED_KEY)
   }
 
-  async outlastReads(): Promise<boolean> {
-    const hasRead = this.#hasRead || this.#reads.size > 0
-    this.#hasRead = false
+  async outlastReads(): Promise<void> {
     await Promise.allSettled(this.#reads)
-    return hasRead
   }
 
   async close(): Promise<void> {
@@ -152,7 +164,6 @@ export class LevelKeyValue implements KeyValue {
       throw reason === undefined ? error : this.#options.damaged(reason)
     } finally {
       this.#reads.delete(reading)
-      this.#hasRead = true
     }
   }
 }

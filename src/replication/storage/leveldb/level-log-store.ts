@@ -23,6 +23,7 @@ const JOURNAL = {
   /** Writes stall while a full buffer is flushed to a table, so a small buffer keeps stalls short. */
   writeBufferBytes: 4 * MEBIBYTE,
   cacheBytes: 8 * MEBIBYTE,
+  isSequential: true,
   damaged: (reason: string) => new DamagedStoreError(`LevelDB cannot read the journal (${reason}).`),
 }
 type Supplied = 'randomStoreId' | 'nowMs' | 'schedule' | 'space'

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { setImmediate as turn } from 'node:timers/promises'
+import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { INDEX_TAG } from '../../../../src/replication/storage/keys.ts'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
-import { memoryDisk, type MemoryDisk } from '../../../support/memory/log-store.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../support/memory/log-store.ts'
 import type { StoreTuning } from '../../../../src/replication/storage/options.ts'
 import type { KeyRange } from '../../../../src/replication/storage/key-value.ts'
 import { groupId } from '../../../../src/base/ids.ts'
@@ -45,7 +46,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning>) {
 }
 
 /** Two groups with interleaved persists of 1,000 bytes each. */
-async function fill({ store }: Awaited<ReturnType<typeof startOn>>, count: number, otherEach: number) {
+async function fill({ store }: { store: JournaledStore }, count: number, otherEach: number) {
   const log = new SampleLog()
   const other = new SampleLog()
   await persist(store, GROUP, [log.promise(1)])
@@ -166,15 +167,48 @@ test('repeats the work after a crash between deleting records and deleting their
   await run.flush(6)
   assert.equal(await run.recordCount(), 2)
   assert.equal(await run.garbageCount(), 11)
-  // The deletes are not synced: the power cut takes them.
   const journal = await run.journal.crash(() => true, Infinity)
   const index = await run.index.crash(() => false, Infinity)
   const again = await startOn({ ...disk, journal, index }, { sweepCountMin: 1_000 })
-  assert.equal(await again.recordCount(), 13)
   await persist(again.store, OTHER, [new SampleLog().promise(2)])
   await again.flush(6)
+  assert.ok(again.compacted.some((from) => from.startsWith('03')))
   assert.ok((await again.recordCount()) <= 3, `${await again.recordCount()} keys`)
   assert.equal(await again.garbageCount(), 0)
+})
+
+test('keeps the rows of garbage whose compaction has failed, although LevelDB reports that only to the next write', async () => {
+  const run = await startOn(memoryDisk(), { sweepCountMin: 1 })
+  await fill(run, 10, 0)
+  await run.store.deleteGroup(GROUP)
+  run.journal.compact = async ({ from }) => {
+    if (from[0] === 3) run.journal.failWith = new Error('No space left on device')
+  }
+  await run.flush(6)
+  assert.equal(await run.garbageCount(), 11)
+  assert.deepEqual(run.host.failures, [run.journal.failWith])
+})
+
+test('frees sparse garbage as soon as space is short', async () => {
+  const [host, disk] = [new TestHost(), memoryDisk()]
+  const space = { freeBytes: 1_100_000, reserveBytes: 1_000_000, full: false }
+  const store = await openMemoryStore(disk, {
+    ...host.options({ sweepCountMin: 1 }),
+    space: async () => space,
+  })
+  await store.recover()
+  await fill({ store }, 10, 3)
+  await store.deleteGroup(GROUP)
+  for (const [freeBytes, garbageCount] of [
+    [1_100_000, 11],
+    [1_010_000, 0],
+  ] as const) {
+    await host.flush(6)
+    space.freeBytes = freeBytes
+    await store.space()
+    await host.flush(6)
+    assert.equal((await rowsWithTag(disk.index, INDEX_TAG.GARBAGE)).length, garbageCount)
+  }
 })
 
 /** A store with garbage and a stalled write. */

@@ -139,32 +139,69 @@ test('an idle store purges by itself, also what was deleted just before a restar
   await eventually(() => assert.deepEqual(filesWith(folder, after), []))
 })
 
-test('a store purges 30 s after a deletion, and then rests a second for each MiB that it has rewritten @long', async () => {
-  const disk = memoryDisk()
-  const { store, host, flush } = await startStore(disk)
-  const at = async (seconds: number) => {
-    host.nowMs = seconds * 1_000
-    await flush(5)
+for (const [cause, restSeconds] of [
+  ['deletion', 1],
+  ['trim', 8],
+] as const)
+  test(`a store purges 30 s after a deletion. The purge of a later ${cause} waits ${restSeconds} s for each rewritten MiB @long`, async () => {
+    const disk = memoryDisk()
+    const { store, host, flush } = await startStore(disk)
+    const at = async (seconds: number) => {
+      host.nowMs = seconds * 1_000
+      await flush(5)
+    }
+    const [log, kept] = [new SampleLog(), new SampleLog()]
+    await persist(store, GROUP, [log.promise(1)])
+    await persist(store, OTHER, [kept.promise(1)])
+    for (let slot = 1; slot <= 45; slot++) {
+      await persist(store, GROUP, log.write(slot, ['first']))
+      await persist(store, OTHER, kept.write(slot, ['x'.repeat(1024 * 1024)]))
+    }
+    const second = new TrimmedLog()
+    await persist(store, groupId(1), [second.promise(1), ...second.write(1, ['second'])])
+    await at(0)
+    await store.deleteGroup(GROUP)
+    await at(29)
+    assert.ok(await holds(disk, 'first'))
+    await at(30)
+    assert.ok(!(await holds(disk, 'first')))
+    if (cause === 'deletion') await store.deleteGroup(groupId(1))
+    else for (const writes of second.mark(1, 'start')) await persist(store, groupId(1), writes)
+    await at(30 + 40 * restSeconds)
+    assert.ok(await holds(disk, 'second'))
+    await at(30 + 60 * restSeconds)
+    assert.ok(!(await holds(disk, 'second')))
+  })
+
+test('a purge of old records rewrites none of the tables before and after them', async (t) => {
+  const folder = tempDir(t)
+  const { store } = await open(t, folder)
+  const kept = new SampleLog()
+  const append = (text: string) => persist(store, OTHER, kept.write(kept.lastSlot + 1, [text]))
+  /** Puts a record into a table of its own. A purge ends with a flush. */
+  const addTable = async () => {
+    const text = marker()
+    await append(text)
+    await store.purge()
+    return { text, files: filesWith(folder, text) }
   }
-  const [log, kept] = [new SampleLog(), new SampleLog()]
-  await persist(store, GROUP, [log.promise(1)])
   await persist(store, OTHER, [kept.promise(1)])
-  for (let slot = 1; slot <= 45; slot++) {
-    await persist(store, GROUP, log.write(slot, ['first']))
-    await persist(store, OTHER, kept.write(slot, ['x'.repeat(1024 * 1024)]))
-  }
-  await scatter(store, 'second', groupId(1), groupId(2), 1)
-  await at(0)
+  await store.purge()
+  const [before, secret] = [await addTable(), marker()]
+  const log = new SampleLog()
+  await persist(store, GROUP, [log.promise(1), ...log.write(1, [secret])])
+  await store.purge()
+  const after = await addTable()
   await store.deleteGroup(GROUP)
-  await at(29)
-  assert.ok(await holds(disk, 'first'))
-  await at(30)
-  assert.ok(!(await holds(disk, 'first')))
-  await store.deleteGroup(groupId(1))
-  await at(61)
-  assert.ok(await holds(disk, 'second'))
-  await at(120)
-  assert.ok(!(await holds(disk, 'second')))
+  const purging = { isDone: false }
+  const purged = store.purge().finally(() => (purging.isDone = true))
+  while (!purging.isDone) await append('new')
+  await purged
+  assert.deepEqual(filesWith(folder, secret), [])
+  for (const { text, files } of [before, after]) {
+    assert.match(files.join(), /^[^,]+\.ldb$/)
+    assert.deepEqual(filesWith(folder, text), files)
+  }
 })
 
 test('the first purge after a start finds records that the index has lost track of', async () => {

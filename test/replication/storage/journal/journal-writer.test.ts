@@ -127,13 +127,15 @@ test('a replay can wait until the index has its offsets, or the journal has fail
   await store.indexRelieved()
 })
 
-test('syncs a batch if any of its items needs that, and reports how long it took', async () => {
+test('syncs every batch, keeps a change of old keys apart, and reports how long the appends took', async () => {
   const infos: unknown[] = []
+  const batches: string[] = []
   let nowMs = 0
   const journal = new MemoryKeyValue()
   const real = journal.batch.bind(journal)
   journal.batch = async (operations, options) => {
     nowMs += 7
+    batches.push(`${operations.map(({ type }) => type).join()}, sync ${options.sync}`)
     await real(operations, options)
   }
   const writer = new JournalWriter(journal, {
@@ -148,17 +150,22 @@ test('syncs a batch if any of its items needs that, and reports how long it took
   const item: JournalItem = {
     operations: [put],
     bytes: 10,
-    needsSync: true,
+    isIsolated: false,
     lsn: 1,
     record: () => {},
     onDurable: () => {},
     onFailed: assert.fail,
   }
   writer.push(item)
-  // An item that needs no sync must not take it from the others in its batch.
-  writer.push({ ...item, lsn: 2, needsSync: false })
+  writer.push({ ...item, lsn: 2 })
+  void writer.amend([{ type: 'del', key: recordKey(1) }])
+  writer.push({ ...item, lsn: 3 })
   await writer.drained()
-  assert.deepEqual(infos, [{ durationMs: 7, writeCount: 2, bytes: 20 }])
+  assert.deepEqual(batches, ['put,put, sync true', 'del, sync true', 'put, sync true'])
+  assert.deepEqual(infos, [
+    { durationMs: 7, writeCount: 2, bytes: 20 },
+    { durationMs: 7, writeCount: 1, bytes: 10 },
+  ])
 })
 
 function valueBytes(operation: WriteOperation): number {
