@@ -26,6 +26,12 @@ export function spreadOf(values: readonly number[]): Spread {
   return { median: quantile(sorted, 0.5), least: sorted[0] ?? NaN, most: sorted.at(-1) ?? NaN }
 }
 
+/** For example '1.20 (1.10–1.40)': the median, the lowest and the highest. */
+export function spreadText(values: readonly number[], digits = 0): string {
+  const { median, least, most } = spreadOf(values)
+  return `${median.toFixed(digits)} (${least.toFixed(digits)}–${most.toFixed(digits)})`
+}
+
 /**
  * The throughput ratio of `name` to `other`, per round. Noise affects both systems of a round alike, so this is more
  * reliable than a ratio of medians.

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
+import { spreadText } from '../compare/table.ts'
 import { FrameSocket } from '../support/frame-socket.ts'
 import { quantile } from '../support/http-load.ts'
-import { Connection, put, spread } from './workers.ts'
+import { Connection, put } from './workers.ts'
 
 const JOBS = '/v1/topics/jobs'
 const LATENCY_SAMPLES = 400
@@ -23,7 +24,7 @@ export async function latency(cluster: DevCluster, { rounds }: { rounds: number 
   for (const [mode, results] of Object.entries(medians)) {
     const ratios = results.map((ms, round) => ms / medians.plain[round]!)
     console.log(
-      `produce to ${mode} subscriber: p50 ${spread(results, 2)} ms, ${spread(ratios, 2)} times plain`,
+      `produce to ${mode} subscriber: p50 ${spreadText(results, 2)} ms, ${spreadText(ratios, 2)} times plain`,
     )
   }
 }

@@ -3,8 +3,9 @@ import { WebSocket } from 'ws'
 import { createSynodClient } from 'synod-client'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
 import { call } from '../../test/system/api.ts'
+import { spreadText } from '../compare/table.ts'
 import { cpuSeconds, pidsOf } from '../support/processes.ts'
-import { Connection, deliveryOf, fillTopic, put, spread } from './workers.ts'
+import { Connection, deliveryOf, fillTopic, put } from './workers.ts'
 
 const JOBS = '/v1/topics/jobs'
 const SESSIONS = 6
@@ -44,7 +45,7 @@ export async function throughput(
   }
   for (const { name, rates, micros } of ways)
     console.log(
-      `${name}: ${spread(rates.slice(1))} records/s, ${spread(micros.slice(1), 1)} µs of broker CPU each`,
+      `${name}: ${spreadText(rates.slice(1))} records/s, ${spreadText(micros.slice(1), 1)} µs of broker CPU each`,
     )
 }
 

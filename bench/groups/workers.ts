@@ -66,9 +66,3 @@ export async function fillTopic(url: string, path: string, count: number, bytes:
     if (response.status >= 300) throw new Error(JSON.stringify(response.body))
   }
 }
-
-/** For example '1.20 (1.10–1.40)': the median, the lowest and the highest. */
-export function spread(values: readonly number[], digits = 0): string {
-  const sorted = values.toSorted((a, b) => a - b).map((value) => value.toFixed(digits))
-  return `${sorted[sorted.length >> 1]} (${sorted[0]}–${sorted.at(-1)})`
-}

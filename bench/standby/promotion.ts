@@ -6,7 +6,7 @@ import { PROMOTED_FILE } from '../../src/cli/backup/switch.ts'
 import { RunningSynod } from '../../test/cli/running-synod.ts'
 import { upTo } from '../../test/support/lists.ts'
 import { call, createTopic, topicOf } from '../../test/system/api.ts'
-import { spread } from '../groups/workers.ts'
+import { spreadText } from '../compare/table.ts'
 import { withCluster } from '../support/run.ts'
 import { addRecords, RECORD_BYTES, startBackups } from './source.ts'
 
@@ -37,9 +37,9 @@ export function measurePromotion(rounds: number, mib: number): Promise<void> {
     })
     const ratios = long.seconds.map((seconds, round) => seconds / short.seconds[round]!)
     console.log(`A promotion that has ${TAIL_RECORDS} records of 1 KiB left to copy`)
-    console.log(`  after ${mib} MiB: ${spread(short.seconds, 2)} s`)
-    console.log(`  after ${10 * mib} MiB: ${spread(long.seconds, 2)} s`)
-    console.log(`  long ÷ short: ${spread(ratios, 2)} (goal: 1)`)
+    console.log(`  after ${mib} MiB: ${spreadText(short.seconds, 2)} s`)
+    console.log(`  after ${10 * mib} MiB: ${spreadText(long.seconds, 2)} s`)
+    console.log(`  long ÷ short: ${spreadText(ratios, 2)} (goal: 1)`)
   })
 }
 

@@ -1,7 +1,7 @@
 // The rate of a saturated source with frequent backups, against its rate without.
 import { upTo } from '../../test/support/lists.ts'
 import { createTopic } from '../../test/system/api.ts'
-import { spread } from '../groups/workers.ts'
+import { spreadText } from '../compare/table.ts'
 import { httpLoad } from '../support/http-load.ts'
 import { cpuSeconds, pidsOf } from '../support/processes.ts'
 import { withCluster } from '../support/run.ts'
@@ -87,7 +87,7 @@ export function measureRate(
 function print(pairs: readonly (readonly [without: Round, saved: Round])[], backupCount: number): void {
   for (const [side, title] of ['without backups', 'with backups'].entries()) {
     const of = (name: Exclude<keyof Round, 'backupSeconds'>, digits: number) =>
-      spread(
+      spreadText(
         pairs.map((pair) => pair[side]![name]),
         digits,
       )
@@ -98,14 +98,14 @@ function print(pairs: readonly (readonly [without: Round, saved: Round])[], back
   const rates = pairs.map(([without, saved]) => saved.perSecond / without.perSecond)
   const costs = pairs.map(([without, saved]) => without.brokerMicros / saved.brokerMicros)
   console.log(
-    `  with ÷ without   ${spread(rates, 2)} (goal: 0.85). Per CPU second of the brokers alone: ${spread(costs, 2)}`,
+    `  with ÷ without   ${spreadText(rates, 2)} (goal: 0.85). Per CPU second of the brokers alone: ${spreadText(costs, 2)}`,
   )
   const seconds = pairs.flatMap(([, saved]) => saved.backupSeconds)
   const dueCount = pairs.length * backupCount
   const timelyCount = seconds.filter((each) => each < EVERY_MS / 1_000).length
   console.log(
     timelyCount >= dueCount
-      ? `  The backups kept up, and took ${spread(seconds, 1)} s.`
+      ? `  The backups kept up, and took ${spreadText(seconds, 1)} s.`
       : `  Only ${timelyCount} of ${dueCount} backups ended within their interval, so these ratios are NOT valid.`,
   )
 }

@@ -8,7 +8,7 @@ import { kafkaJs } from '../../test/api/kafka/support/kafka-cluster.ts'
 import type { DevBroker } from '../../test/support/dev-cluster.ts'
 import { createTopic } from '../../test/system/api.ts'
 import type { Bucket } from '../archive/bucket.ts'
-import { spread } from '../groups/workers.ts'
+import { spreadText } from '../compare/table.ts'
 import { withCluster } from '../support/run.ts'
 import { addRecords, drawRecords, RECORD_BYTES, startBackups } from './source.ts'
 
@@ -46,7 +46,7 @@ export function measureReads(bucket: Bucket, minutes: number): Promise<void> {
       printReads(`${backups.results.length - 1} more in ${minutes} min`, stepCount * STEP.records)
       const starts = backups.results.map(({ createdAt }) => Date.parse(createdAt) / 1_000)
       const gaps = starts.slice(1).map((start, index) => start - starts[index]!)
-      console.log(`  They began ${spread(gaps, 1)} s apart.`)
+      console.log(`  They began ${spreadText(gaps, 1)} s apart.`)
 
       // After a slow backup, the next one has already begun, and its first requests would not count.
       await nextBackup()

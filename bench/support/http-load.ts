@@ -72,7 +72,9 @@ export function requestBytes({
   return Buffer.concat([Buffer.from(head), body])
 }
 
+/** One of the values, except that the median of an even number is the mean of the middle two. */
 export function quantile(sorted: readonly number[], q: number): number {
+  if (q === 0.5) return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2
   return sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? NaN
 }
 

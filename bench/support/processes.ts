@@ -13,6 +13,15 @@ export function cpuSeconds(pids: readonly number[]): number {
   }, 0)
 }
 
+/** The bytes that the processes have sent to their disks so far. Each sync counts whole pages. */
+export function diskBytesWritten(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => {
+    const text = readFileSync(`/proc/${pid}/io`, 'utf8')
+    const field = (name: string): number => Number(new RegExp(`^${name}: (\\d+)`, 'm').exec(text)?.[1])
+    return sum + field('write_bytes') - field('cancelled_write_bytes')
+  }, 0)
+}
+
 export function residentMiB(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + (Number(processStat(pid)[21]) * 4096) / 2 ** 20, 0)
 }

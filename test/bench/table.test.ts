@@ -14,6 +14,7 @@ const ROUNDS = new Map([
 
 test('a spread has the median, minimum and maximum of unsorted values', () => {
   assert.deepEqual(spreadOf([3, 1, 2]), { median: 2, least: 1, most: 3 })
+  assert.deepEqual(spreadOf([9, 1, 2, 4]), { median: 3, least: 1, most: 9 })
   assert.deepEqual(spreadOf([7]), { median: 7, least: 7, most: 7 })
 })
 
