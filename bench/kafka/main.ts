@@ -1,7 +1,7 @@
 // Three Apache Kafka brokers against three of Synod, with Kafka's own load generators. README.md explains each figure.
-// Usage: npm run bench -- kafka [--rounds 3] [--seconds 4] [--partitions 6] [--zstd] [--cloud] [--no-kafka | --processes COUNT]
+// Usage: npm run bench -- kafka [--rounds 3] [--seconds 4] [--partitions 6] [--zstd] [--cloud] [--no-kafka | --against CHECKOUT | --processes COUNT]
 import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { aligned, spreadOf } from '../compare/table.ts'
 import { enterCloud } from '../support/cloud.ts'
 import { benchOptions } from '../support/options.ts'
@@ -31,11 +31,11 @@ const TUNING = ['batch.size=131072', 'linger.ms=10']
 /** Kafka's rate keeps rising for about this long, in steps that are smaller than the noise of a shared machine. */
 const FIRST_RECORDS = 1_000_000
 
-const { counts, switches } = benchOptions({ rounds: 3, seconds: 4, partitions: 6, processes: 1 }, [
-  'zstd',
-  'cloud',
-  'no-kafka',
-])
+const { counts, switches, paths } = benchOptions(
+  { rounds: 3, seconds: 4, partitions: 6, processes: 1 },
+  ['zstd', 'cloud', 'no-kafka'],
+  ['against'],
+)
 const compression = `compression.type=${switches.zstd ? 'zstd' : 'none'}`
 const LOADS: Readonly<Record<string, (topic: LoadedTopic) => Promise<Figures>>> = {
   "The producer, with the client's defaults": (topic) => topic.produce([compression], counts.seconds),
@@ -45,6 +45,10 @@ const LOADS: Readonly<Record<string, (topic: LoadedTopic) => Promise<Figures>>> 
 const results: Record<string, Columns> = {}
 
 function systemsToCompare(): System[] {
+  if (paths.against !== undefined) {
+    const program = resolve(paths.against, 'dist/synod/main.js')
+    return [SYNOD, { start: (folder) => startSynod(folder, program), columns: { 'other checkout': {} } }]
+  }
   if (counts.processes === 1) return switches['no-kafka'] ? [SYNOD] : [SYNOD, KAFKA]
   return [counts.processes, 1].map((count) => ({
     start: (folder) => startMachine(folder, count),
@@ -111,7 +115,7 @@ async function main(folder: string): Promise<void> {
       while (topic.recordCount < FIRST_RECORDS) await topic.produce([compression], 2 * counts.seconds)
     }
     for (const [title, load] of Object.entries(LOADS)) report(title, await compare(topics, load))
-    if (counts.processes > 1) return
+    if (counts.processes > 1 || paths.against !== undefined) return
     const once: Columns = {}
     for (const { name, brokers, startMs } of clusters)
       once[name] = [

@@ -1,6 +1,7 @@
 import { ChaosCluster } from '../../test/stress/chaos/chaos-cluster.ts'
 import { formatApacheKafka } from '../../test/stress/outside/kafka/apache-kafka.ts'
 import { Program } from '../../test/stress/outside/kafka/program.ts'
+import { MAIN } from '../../test/support/dev-cluster.ts'
 import { launchMachine, machinePorts, processIds } from '../../test/support/machine.ts'
 
 /** The flags of Kafka's own start script. */
@@ -26,9 +27,9 @@ export interface Brokers {
   stop(): Promise<void>
 }
 
-export async function startSynod(folder: string): Promise<Brokers> {
+export async function startSynod(folder: string, main = MAIN): Promise<Brokers> {
   const startedAtMs = performance.now()
-  const cluster = await ChaosCluster.start({ folder, brokers: 3, isDirect: true, hasKafkaPort: true })
+  const cluster = await ChaosCluster.start({ folder, brokers: 3, isDirect: true, hasKafkaPort: true, main })
   return {
     folder,
     replicas: 3,
