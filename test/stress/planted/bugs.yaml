@@ -30,6 +30,36 @@ The checksum of a row group is ignored:
   from: ' || crc32(bytes) !== group.checksum'
   to: ''
   caughtBy: services/log/archive/faults
+Kept index rows outlive a truncation:
+  file: src/replication/storage/read/kept-rows.ts
+  from: 'stretch.cutLsn !== content.cutLsn'
+  to: 'false'
+  caughtBy: replication/storage/kept-rows
+Kept index rows outlive a trim or a reset:
+  file: src/replication/storage/read/kept-rows.ts
+  from: 'stretch.firstSlot !== content.firstSlot'
+  to: 'false'
+  caughtBy: replication/storage/kept-rows
+Kept index rows serve another replica:
+  file: src/replication/storage/read/kept-rows.ts
+  from: 'stretch.log !== log'
+  to: 'false'
+  caughtBy: replication/storage/kept-rows
+Kept index rows make a reader skip over a trim:
+  file: src/replication/storage/read/kept-rows.ts
+  from: 'firstSlotOf(log) !== content.firstSlot'
+  to: 'false'
+  caughtBy: replication/storage/kept-rows
+Kept index rows have no bound:
+  file: src/replication/storage/read/kept-rows.ts
+  from: 'stretches.size > STRETCHES_MAX'
+  to: 'false'
+  caughtBy: replication/storage/kept-rows
+Kept index rows hide a repair:
+  file: src/replication/storage/read/run-reader.ts
+  from: 'return withRepairs(log, slices)'
+  to: 'return isKept ? slices : withRepairs(log, slices)'
+  caughtBy: replication/storage/kept-rows
 Aborted records are shown:
   file: src/services/log/replica/committed-records.ts
   from: 'return !skipsAborted ||'

@@ -6,6 +6,7 @@ import type { LogIndex } from '../index/log-index.ts'
 import type { DamagedEntry, Entry } from '../../../consensus/paxos/state.ts'
 import type { GroupId, Slot } from '../../../base/ids.ts'
 import { runEntry } from '../index/rows.ts'
+import type { KeptRows } from './kept-rows.ts'
 import { chainAt, locate, type RunSlice, type SlotRange } from './run-reader.ts'
 import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
 
@@ -14,6 +15,7 @@ export interface LogSource {
   readonly journal: KeyValue
   readonly index: LogIndex
   readonly log: GroupLog
+  readonly kept?: KeptRows<RunSlice> | undefined
 }
 
 /** An entry, or the index's description of it if it is damaged. */
@@ -30,7 +32,7 @@ export function isDamaged(read: ReadSlot): read is DamagedEntry {
  */
 export async function readSlots(source: LogSource, range: SlotRange): Promise<readonly ReadSlot[]> {
   const { journal, index, log } = source
-  const slices = await locate(index, log, range)
+  const slices = await locate(index, log, range, source.kept)
   const keys = slices.map((slice) => recordKey(slice.run.lsn))
   const values = await readValues(journal, keys)
   const read: ReadSlot[] = []

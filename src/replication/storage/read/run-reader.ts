@@ -5,6 +5,7 @@ import { runAtOrBelow } from '../index/index-resolve.ts'
 import { readRun, runEntry, type EntryRun } from '../index/rows.ts'
 import type { Slot } from '../../../base/ids.ts'
 import { DamagedEntryError } from '../storage-errors.ts'
+import { STRETCH_SLOTS_MAX, type KeptRows } from './kept-rows.ts'
 
 const PAGE = 64
 
@@ -26,7 +27,48 @@ export interface SlotRange {
  * newest wins. After a truncation at slot c, newer records hold all live slots from c on, and all outdated index rows are at c or above. A
  * lookup therefore never reaches an outdated row, even if it is still in the database.
  */
-export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): Promise<readonly RunSlice[]> {
+export async function locate(
+  index: LogIndex,
+  log: GroupLog,
+  range: SlotRange,
+  kept?: KeptRows<RunSlice>,
+): Promise<readonly RunSlice[]> {
+  const isKept = kept !== undefined && range.from >= firstSlotOf(log) && range.to <= log.applied.slot
+  const slices = await (isKept ? keptSlices(index, log, range, kept) : loadSlices(index, log, range))
+  return withRepairs(log, slices)
+}
+
+async function keptSlices(
+  index: LogIndex,
+  log: GroupLog,
+  range: SlotRange,
+  kept: KeptRows<RunSlice>,
+): Promise<readonly RunSlice[]> {
+  const { from, to } = range
+  const slices = await kept.find(log, {
+    from,
+    slotCount: to - from + 1,
+    isEnough: (rows) => rows.at(-1)!.last >= to,
+    load: () => loadSlices(index, log, range),
+    loadAhead(slotCount) {
+      const ahead = { from, to: Math.min(from + slotCount - 1, log.applied.slot), bytesMax: Infinity }
+      return loadSlices(index, log, ahead, STRETCH_SLOTS_MAX)
+    },
+  })
+  const found: Found = { slices: [], slot: from, to, bytesLeft: range.bytesMax, isFull: false }
+  for (const { run, last } of slices) {
+    if (found.isFull || found.slot > to) break
+    takeSlice(log, found, run, last)
+  }
+  return found.slices
+}
+
+async function loadSlices(
+  index: LogIndex,
+  log: GroupLog,
+  range: SlotRange,
+  pageCount = PAGE,
+): Promise<readonly RunSlice[]> {
   const from = Math.max(range.from, firstSlotOf(log))
   const to = Math.min(range.to, log.lastSlot)
   if (from > to) return []
@@ -37,7 +79,12 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
   let rest: EntryRun[] = []
   while (!found.isFull && found.slot <= to && found.slot < memoryFrom) {
     if (rest.length === 0)
-      rest = await nextRuns(index, log, (run?.first ?? 0) + 1, Math.min(memoryFrom, to + 1))
+      rest = await nextRuns(
+        index,
+        log,
+        { from: (run?.first ?? 0) + 1, below: Math.min(memoryFrom, to + 1) },
+        pageCount,
+      )
     const next: EntryRun | undefined = rest.shift()
     takeSlice(log, found, run, Math.min(memoryFrom, next?.first ?? Infinity) - 1)
     run = next
@@ -46,7 +93,7 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
     const end = (inMemory[at + 1]?.first ?? Infinity) - 1
     if (!found.isFull && found.slot <= Math.min(to, end)) takeSlice(log, found, candidate, end)
   })
-  return withRepairs(log, found.slices)
+  return found.slices
 }
 
 /** The first slot that does not lie within the first `bytes` of the log's bodies. It reads only the index. */
@@ -129,13 +176,18 @@ function memoryRuns(index: LogIndex, log: GroupLog): readonly EntryRun[] {
   return [...older.runs.filter((run) => run.first < newer.cutFrom), ...newer.runs]
 }
 
-async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: number): Promise<EntryRun[]> {
+async function nextRuns(
+  index: LogIndex,
+  log: GroupLog,
+  { from, below }: { readonly from: number; readonly below: number },
+  countMax: number,
+): Promise<EntryRun[]> {
   if (from >= below) return []
   const top = Math.min(below, log.lastSlot + 1)
   const pairs = await index.base.scan({
     from: runKey(log.group, from),
     below: runKey(log.group, top),
-    countMax: PAGE,
+    countMax,
   })
   return pairs.map(({ key, value }) => {
     const run = readRun(key, groupNumberOf(key), value)

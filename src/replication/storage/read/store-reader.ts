@@ -12,9 +12,10 @@ import type { DamageReport, BatchLocation } from '../log-store.ts'
 import type { StoreOptions } from '../options.ts'
 import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-errors.ts'
 import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
+import { KeptRows } from './kept-rows.ts'
 import { findTime, readLocations } from './location-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
-import { chainAt, slotAfter, type SlotRange } from './run-reader.ts'
+import { chainAt, slotAfter, type RunSlice, type SlotRange } from './run-reader.ts'
 
 /** The read half of `JournaledStore`. It reports damaged data and never returns it. */
 export abstract class StoreReader {
@@ -24,6 +25,10 @@ export abstract class StoreReader {
   protected isRecovered = false
   readonly #journal: KeyValue
   readonly #onDamaged: StoreOptions['onDamaged']
+  readonly #keptRuns = new KeptRows<RunSlice>(({ last }) => last + 1)
+  readonly #keptLocations = new KeptRows<BatchLocation>(
+    ({ baseOffset, recordCount }) => baseOffset + recordCount,
+  )
 
   constructor(journal: KeyValue, index: LogIndex, onDamaged: StoreOptions['onDamaged']) {
     this.#journal = journal
@@ -87,7 +92,7 @@ export abstract class StoreReader {
 
   async readEntries(group: GroupId, from: Slot, to: Slot, bytesMax: number): Promise<readonly Entry[]> {
     const entries: Entry[] = []
-    for (const slot of await this.readSlots(group, { from, to, bytesMax })) {
+    for (const slot of await this.readSlots(group, { from, to, bytesMax }, this.#keptRuns)) {
       if (!isDamaged(slot)) {
         entries.push(slot)
         continue
@@ -99,12 +104,12 @@ export abstract class StoreReader {
   }
 
   /** Returns all slots in the range, including damaged ones, which it also reports. */
-  async readSlots(group: GroupId, range: SlotRange): Promise<readonly ReadSlot[]> {
+  async readSlots(group: GroupId, range: SlotRange, kept?: KeptRows<RunSlice>): Promise<readonly ReadSlot[]> {
     return await this.#read(group, [], async (log) => {
       const firstSlot = firstSlotOf(log)
       if (range.from < firstSlot) throw new TrimmedSlotError(group, firstSlot)
       const { cutLsn } = log
-      const slots = await readSlots({ journal: this.#journal, index: this.index, log }, range)
+      const slots = await readSlots({ journal: this.#journal, index: this.index, log, kept }, range)
       const damaged = slots.filter(isDamaged)
       const [first] = damaged
       if (first === undefined) return slots
@@ -162,7 +167,17 @@ export abstract class StoreReader {
   }
 
   async readLocations(group: GroupId, offset: number, countMax: number): Promise<readonly BatchLocation[]> {
-    return await this.#read(group, [], (log) => readLocations(this.index, log, offset, countMax))
+    return await this.#read(group, [], async (log) => {
+      const load = (count = countMax) => readLocations(this.index, log, offset, count)
+      const locations = await this.#keptLocations.find(log, {
+        from: offset,
+        slotCount: countMax,
+        isEnough: ({ length }) => length >= countMax,
+        load,
+        loadAhead: load,
+      })
+      return locations.slice(0, countMax)
+    })
   }
 
   /** Whether the journal record with the group's newest ballots and configuration is still readable. Reports damage if not. */
