@@ -12,7 +12,7 @@ import { isCompactionStep, restoredSegmentOf } from '../records/compaction-steps
 import { batchesOfSegment } from '../records/segments.ts'
 import { takeUpTo, type SizeLimits } from './offsets.ts'
 import { OpenedBatches, type WorkPace } from './opened-batches.ts'
-import { PageCache } from './page-cache.ts'
+import { LoneReader, PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
@@ -155,6 +155,8 @@ export class ReplicaBatches {
   /** The cache key for batches from this replica's disk. It never serves remote ones, which may predate an unsafe recovery. */
   readonly #pageOwner = Symbol()
   readonly #survivorOwner = Symbol()
+  /** Undefined until the first load. */
+  #loneReader: LoneReader | undefined
   #tail: Tail
   /** The cache that holds `#tail`. */
   #cache: TailCache
@@ -216,7 +218,9 @@ export class ReplicaBatches {
   /** The batch that holds `offset`, if it is in memory and readers may see it. */
   cached(offset: number): CommittedBatch | undefined {
     if (offset < this.#owner.appendedFrom) return undefined
-    const batch = this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
+    const newest = this.#tail.find(offset)
+    if (newest === undefined) this.#loneReader?.noteOtherReader()
+    const batch = newest ?? this.#shared.pages.find(this.#pageOwner, offset)
     if (batch === undefined || !this.#owner.isShown(batch)) return undefined
     return batch.packing === undefined ? batch : this.opened.partAt(batch, offset)
   }
@@ -232,7 +236,9 @@ export class ReplicaBatches {
     const newest = this.#tail.from(offset, limits)
     if (newest !== undefined) return newest
     const older = this.#shared.pages.from(this.#pageOwner, offset, limits)
-    return older && this.#continuedInTail(older, offset, limits)
+    if (older === undefined) return undefined
+    this.#loneReader?.noteRead(offset, limits, older)
+    return this.#continuedInTail(older, offset, limits)
   }
 
   /** Extends a read with batches from the tail cache. Otherwise it would stop at the end of the index, before the newest records. */
@@ -318,10 +324,13 @@ export class ReplicaBatches {
     const wasAborted = signal?.aborted
     return loads.run(holder, async () => {
       if (signal?.aborted !== wasAborted) return []
-      const isAhead = pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)
+      const loneReader = (this.#loneReader ??= new LoneReader(AHEAD.bytesMax / 2))
+      const isAlone = loneReader.isAt(offset, limits)
+      const isAhead = !isAlone && pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
       const taken = takeUpTo(batches, 0, offset, limits)
-      pages.add(this.#pageOwner, batches, taken.length)
+      loneReader.noteRead(offset, limits, taken)
+      if (!isAlone || taken.length < batches.length) pages.add(this.#pageOwner, batches, taken.length)
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
       if (loads.pool.used > 0)
         await pace?.(

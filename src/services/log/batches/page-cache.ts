@@ -136,3 +136,37 @@ export class PageCache {
     this.#bytes -= page.bytes
   }
 }
+
+/** Notices that a replica's old batches have only one reader, which takes them in order and in large pieces. */
+export class LoneReader {
+  readonly #smallBytesMax: number
+  /** The number of large reads in a row that each continued the one before, and the offsets of the last read. */
+  #count = 0
+  #from = 0
+  #end = 0
+
+  constructor(smallBytesMax: number) {
+    this.#smallBytesMax = smallBytesMax
+  }
+
+  /** Whether this is the next read of such a reader. One continuation proves nothing: the first of a crowd continues its last. */
+  isAt(offset: number, limits: SizeLimits): boolean {
+    return this.#count >= 2 && this.#continues(offset, limits)
+  }
+
+  noteRead(offset: number, limits: SizeLimits, taken: readonly CommittedBatch[]): void {
+    const end = taken.at(-1)?.endOffset ?? offset
+    this.#count = this.#continues(offset, limits) && end - offset < limits.recordsMax ? this.#count + 1 : 0
+    this.#from = offset
+    this.#end = end
+  }
+
+  noteOtherReader(): void {
+    this.#count = 0
+  }
+
+  /** A reader may return for the last batches of its read, if they did not fit into its response. */
+  #continues(offset: number, { bytesMax }: SizeLimits): boolean {
+    return bytesMax > this.#smallBytesMax && offset > this.#from && offset <= this.#end
+  }
+}

@@ -12,6 +12,7 @@ import { eventually } from '../../../support/eventually.ts'
 
 const MIB = 1024 * 1024
 const PIECE: ReadLimits = { recordsMax: 2, bytesMax: MIB / 2 }
+const LARGE: ReadLimits = { recordsMax: Infinity, bytesMax: MIB }
 const range = (from: number, count: number) => Array.from({ length: count }, (_, index) => from + index)
 /** The record at each offset is a batch of its own. */
 const entryFor = (offset: number) => dataAt(offset + 1, batch({}))
@@ -61,6 +62,35 @@ test('a sequential reader triggers a read-ahead and is then served from memory',
   assert.deepEqual(loads, ['piece', 'piece', 'ahead'])
   await a.read(12)
   assert.equal(loads.at(-1), 'ahead')
+})
+
+test('a lone reader of large pieces leaves no pages, until another reader comes', async () => {
+  for (const other of ['reader', 'worker']) {
+    const { source, a } = open(4 * MIB)
+    for (const offset of [0, 10, 20]) await a.read(offset, LARGE)
+    const { bytes } = source
+    for (const offset of [30, 40, 49]) assert.deepEqual(await a.read(offset, LARGE), range(offset, 10))
+    assert.equal(source.bytes, bytes)
+    if (other === 'reader') await a.read(0)
+    else a.batches.cached(0)
+    await a.read(59, LARGE)
+    assert.ok(source.bytes > bytes, other)
+  }
+})
+
+test('readers that catch up together share the pages of the first', async () => {
+  const { loads, a } = open(4 * MIB)
+  for (let offset = 0; offset < 100; offset += 10) {
+    await a.read(offset, LARGE)
+    for (let reader = 0; reader < 5; reader++) await a.read(offset, { ...LARGE, recordsMax: 9 })
+  }
+  assert.equal(loads.length, 10)
+})
+
+test('a lone reader of few records is still served by read-aheads', async () => {
+  const { loads, a } = open(4 * MIB)
+  for (let offset = 0; offset < 42; offset += 2) await a.read(offset, { ...LARGE, recordsMax: 2 })
+  assert.equal(loads.length, 5)
 })
 
 test('what a small read has left in memory does not shorten a larger one', async () => {
