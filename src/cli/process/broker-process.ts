@@ -1,7 +1,7 @@
 // The options of Node and of the C library that a broker runs with. Both read them only when the process starts.
 import { existsSync, statSync } from 'node:fs'
 import v8 from 'node:v8'
-import { memoryLimitBytes } from '../../broker/config/memory.ts'
+import { MEMORY_BYTES_MIN, memoryLimitBytes } from '../../broker/config/memory.ts'
 
 const MIB = 2 ** 20
 const VARIABLES = {
@@ -16,6 +16,8 @@ const NODE_HEAP_MIB_MIN = 256
 const SEMI_SPACE_MIB_MAX = 16
 /** V8 collects the heap whenever it has grown by this much. Its own limit of 300 % would let garbage exceed the budget. */
 const HEAP_GROWTH = '--heap-growing-percent=25'
+/** An idle broker's heap of 35 MiB, and the buffers through which about 10 MB of records pass. */
+const WORKING_HEAP_MIB = 80
 const HEAP_CHECK_MS = 250
 
 interface ProcessOptions {
@@ -37,7 +39,7 @@ export function brokerProcess(
     // Stops prototype pollution through `__proto__`.
     '--disable-proto=delete',
     `--max-semi-space-size=${semiSpaceMib(budgetBytes)}`,
-    `--initial-old-space-size=${smallHeapMib(budgetBytes)}`,
+    `--initial-old-space-size=${uncollectedMib(budgetBytes)}`,
     HEAP_GROWTH,
     // Node 20 has no mid-tier compiler, and by default takes a minute to optimize the code that runs once per batch. It takes as long again
     // when another kind of load has deoptimized that code. Later versions reject this flag.
@@ -53,7 +55,16 @@ function semiSpaceMib(budgetBytes: number): number {
   return Math.min(SEMI_SPACE_MIB_MAX, 2 ** Math.floor(Math.log2(Math.max(2, budgetBytes / MIB / 128))))
 }
 
-/** V8 runs no full collection below this size. Record buffers count too, so followers would spend a third of their CPU time on them. */
+/**
+ * V8 runs no full collection below this size. Record buffers count too, so without room for them, every few large batches would cause one.
+ * A small budget gives them what Node and LevelDB leave.
+ */
+function uncollectedMib(budgetBytes: number): number {
+  const spareMib = Math.floor((budgetBytes - MEMORY_BYTES_MIN) / MIB)
+  return Math.max(smallHeapMib(budgetBytes), Math.min(WORKING_HEAP_MIB, spareMib))
+}
+
+/** A heap of this size stays within the budget even if it grows as much as V8 allows by default. */
 function smallHeapMib(budgetBytes: number): number {
   return Math.min(200, Math.floor(budgetBytes / MIB / 10))
 }

@@ -31,9 +31,10 @@ test('a smaller budget leaves less memory to garbage', () => {
     brokerProcess(NOTHING, mib * MIB, Infinity)
       .execArgv.slice(1, 3)
       .join(' ')
-  assert.deepEqual([128, 400, 1_024, 8_192].map(flagsFor), [
+  assert.deepEqual([128, 204, 400, 1_024, 8_192].map(flagsFor), [
     '--max-semi-space-size=2 --initial-old-space-size=12',
-    '--max-semi-space-size=2 --initial-old-space-size=40',
+    '--max-semi-space-size=2 --initial-old-space-size=76',
+    '--max-semi-space-size=2 --initial-old-space-size=80',
     '--max-semi-space-size=8 --initial-old-space-size=102',
     '--max-semi-space-size=16 --initial-old-space-size=200',
   ])

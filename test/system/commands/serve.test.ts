@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
+import { brokerProcess } from '../../../src/cli/process/broker-process.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -17,10 +18,10 @@ interface Serving {
 }
 
 /** Starts `synod serve` from a shell that runs `before` first. Kills it after the test. */
-async function serve(t: TestContext, before = 'true', flags = ''): Promise<Serving> {
+async function serve(t: TestContext, before = 'true', flags = '', nodeFlags = ''): Promise<Serving> {
   const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
   const settings = `--broker-id 1 --public-port ${port} --internal-port 0 --auto-create-topics --data-folder "$0"`
-  const command = `${before} && exec "${process.execPath}" "${MAIN}" serve ${settings} ${flags}`
+  const command = `${before} && exec "${process.execPath}" ${nodeFlags} "${MAIN}" serve ${settings} ${flags}`
   const child = spawn('sh', ['-c', command, tempDir(t)], { stdio: ['ignore', 'pipe', 'ignore'] })
   t.after(() => child.kill('SIGKILL'))
   return { port, child }
@@ -131,3 +132,38 @@ for (const command of [
     },
   )
 }
+
+test('with the budget of a small container, large records cause few full collections, and the budget is kept', async (t) => {
+  const { execArgv, env } = brokerProcess({ execArgv: [], env: {} }, 204 * 2 ** 20, 256 * 2 ** 20)
+  const variables = Object.entries(env).map((pair) => pair.join('='))
+  const { port, child } = await serve(
+    t,
+    `export ${variables.join(' ')}`,
+    '--memory 204MiB',
+    execArgv.join(' '),
+  )
+  await isReady(port)
+  const url = `http://127.0.0.1:${port}`
+  const collections = async () => {
+    const metrics = await (await fetch(`${url}/metrics`)).text()
+    return Number(/gc_duration_seconds_count\{kind="major"\} (\d+)/.exec(metrics)?.[1] ?? 0)
+  }
+  const before = await collections()
+  const record = {
+    method: 'POST',
+    headers: { 'content-type': 'application/octet-stream' },
+    body: Buffer.alloc(1e6),
+  }
+  for (let sent = 0; sent < 60; sent++) {
+    await within(30_000, async () => {
+      const response = await fetch(`${url}/v1/topics/large/records`, record)
+      assert.ok(response.ok, await response.text())
+    })
+    if (process.platform !== 'linux') continue
+    const ownKib = Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))![1])
+    assert.ok(ownKib < 204 * 1024, `${ownKib} KiB`)
+  }
+  // About 8 are usual, and 21 without room for the buffers.
+  const count = (await collections()) - before
+  assert.ok(count <= 14, `${count} full collections`)
+})
