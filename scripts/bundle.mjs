@@ -33,7 +33,7 @@ const nativeLibraries = {
     bundler.onLoad({ filter: /bufferutil[\\/]index\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replace('__dirname', folderOf('bufferutil')),
     }))
-    // On another platform this throws, and the broker computes the checksums in JavaScript.
+    // On another platform this throws, and the broker computes the checksums with zlib and in JavaScript.
     bundler.onLoad({ filter: /@node-rs[\\/]crc32[\\/]index\.js$/ }, () => ({
       contents: `const name = ${folderOf('crc32')} + '/crc32.' + process.platform + '-' + process.arch
       try {

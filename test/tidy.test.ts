@@ -154,7 +154,7 @@ describe('the house', () => {
         (path) =>
           ![
             // Its library is an optional package.
-            'src/api/kafka/records/batch-checksum.ts',
+            'src/base/codec/native-crc.ts',
             // Many clusters have no topic with a schema.
             'src/api/service/schemas/topic-schema.ts',
             // Few clusters get batches with zstd.

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { crc32 } from 'node:zlib'
+import { fastCrc32 } from '../base/codec/native-crc.ts'
 import type { BrokerId, ReplicaId } from '../base/ids.ts'
 import { Conditions } from '../base/observability/conditions.ts'
 import type { Logger } from '../base/observability/logger.ts'
@@ -149,7 +149,7 @@ export function buildNode<Meta extends Placements>(
     store,
     pace: new CatchUpPace(store, loop),
     snapshots: new Snapshots(store, loop),
-    checksum: (data, seed) => crc32(data, seed),
+    checksum: fastCrc32,
     bootNumber: 1 + Math.floor(clock.random() * (2 ** 31 - 1)),
     queued: { bytes: 0, bytesMax: config.memory.appendQueueBytesMax },
     stages,

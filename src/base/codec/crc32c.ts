@@ -3,6 +3,9 @@ const POLYNOMIAL = 0x82f63b78
 
 /** Eight concatenated tables of 256 entries, for the slicing-by-8 algorithm. */
 const TABLES = makeTables()
+/** Element n is the factor by which 2^n bytes of zeros multiply a sum. The highest bit stands for x^0, so the first is x^8. */
+const ZEROS_FACTORS = [1 << 23]
+while (ZEROS_FACTORS.length < 32) ZEROS_FACTORS.push(product(ZEROS_FACTORS.at(-1)!, ZEROS_FACTORS.at(-1)!))
 
 /** CRC-32C of the bytes [from, end), as used by LevelDB and Kafka. node:zlib offers only CRC-32. `before` is the sum of earlier bytes. */
 export function crc32c(bytes: Uint8Array, from: number, end: number, before = 0): number {
@@ -39,6 +42,25 @@ export function flippedBitOf(expected: number, actual: number, byteCount: number
     if (difference === (expected ^ actual)) return bit
   }
   return undefined
+}
+
+/** The bits that flip in a checksum if the bits `flipped` flip in its data, and `restBytes` follow them. zlib's `crc32_combine` works alike. */
+export function crc32cDifference(flipped: Uint8Array, restBytes: number): number {
+  let difference = 0
+  for (const bits of flipped) difference = TABLES[(difference ^ bits) & 0xff]! ^ (difference >>> 8)
+  for (let power = 0, left = restBytes; left > 0; power++, left >>>= 1)
+    if ((left & 1) === 1) difference = product(ZEROS_FACTORS[power]!, difference)
+  return difference
+}
+
+/** Multiplies two polynomials modulo Castagnoli's. */
+function product(one: number, other: number): number {
+  let result = 0
+  for (let bits = one, term = other; bits !== 0; bits <<= 1) {
+    result ^= (bits >> 31) & term
+    term = (term >>> 1) ^ (-(term & 1) & POLYNOMIAL)
+  }
+  return result
 }
 
 function shifted(sum: number): number {

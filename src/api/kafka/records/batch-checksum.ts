@@ -1,15 +1,20 @@
-import { crc32c } from '../../../base/codec/crc32c.ts'
+import { readU32, writeU32 } from '../../../base/codec/bytes.ts'
+import { crc32cDifference } from '../../../base/codec/crc32c.ts'
 import { BATCH_AT } from '../../../base/codec/kafka/batch-format.ts'
+import { fastCrc32c } from '../../../base/codec/native-crc.ts'
 
-/** The native CRC library, if that optional package is installed. It uses the CPU's CRC instruction, which JavaScript cannot. */
-const native = await import('@node-rs/crc32').then(
-  (library) => library.default,
-  () => undefined,
-)
+const flipped = new Uint8Array(BATCH_AT.records - BATCH_AT.attributes)
 
 export function batchChecksum(batch: Buffer): number {
-  // For short batches, the lookup table is faster than a call into the native library.
-  return native === undefined || batch.length < 256
-    ? crc32c(batch, BATCH_AT.attributes, batch.length)
-    : native.crc32c(batch.subarray(BATCH_AT.attributes))
+  return fastCrc32c(batch, BATCH_AT.attributes)
+}
+
+/** Runs `change` on the header of a batch, and adjusts the checksum without reading the records. They need not be in `batch`. */
+export function changeBatchHeader(batch: Buffer, change: () => void): void {
+  for (let at = 0; at < flipped.length; at++) flipped[at] = batch[BATCH_AT.attributes + at]!
+  change()
+  for (let at = 0; at < flipped.length; at++) flipped[at]! ^= batch[BATCH_AT.attributes + at]!
+  const recordsBytes = BATCH_AT.leaderEpoch + readU32(batch, BATCH_AT.length) - BATCH_AT.records
+  const sum = readU32(batch, BATCH_AT.checksum) ^ crc32cDifference(flipped, recordsBytes)
+  writeU32(batch, sum >>> 0, BATCH_AT.checksum)
 }

@@ -11,7 +11,7 @@ import { readKafkaRecords, type KafkaRecords } from '../../../services/log/port/
 import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
 import { RECORDS_PER_APPEND_MAX } from '../../../services/log/port/record.ts'
 import { KafkaError } from '../wire/errors.ts'
-import { batchChecksum } from './batch-checksum.ts'
+import { batchChecksum, changeBatchHeader } from './batch-checksum.ts'
 
 /** A smaller batch without compression is stored as Synod's records: it saves little, and could not share a slot with others. */
 const KEPT_BYTES_MIN = 4 * 1024
@@ -97,10 +97,12 @@ function forConsumers(
   writeU32(bytes, bytes.length - BATCH_AT.leaderEpoch, BATCH_AT.length)
   let highestMs = 0
   for (const timestampMs of spans.timestamps) if (timestampMs > highestMs) highestMs = timestampMs
-  writeU16(bytes, codec | (usesAppendTime ? BATCH_ATTRIBUTE.appendTime : 0), BATCH_AT.attributes)
-  writeU64(bytes, highestMs, BATCH_AT.maxTimestamp)
-  bytes.fill(0xff, BATCH_AT.producerId, BATCH_AT.recordCount)
-  writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
+  changeBatchHeader(bytes, () => {
+    writeU16(bytes, codec | (usesAppendTime ? BATCH_ATTRIBUTE.appendTime : 0), BATCH_AT.attributes)
+    writeU64(bytes, highestMs, BATCH_AT.maxTimestamp)
+    bytes.fill(0xff, BATCH_AT.producerId, BATCH_AT.recordCount)
+  })
+  if (bytes !== sent) writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
   return bytes
 }
 

@@ -3,7 +3,7 @@ import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC } from '../../../base/codec/kafk
 import { nextSpan, SPAN, type RecordSpans } from '../../../services/log/port/record-spans.ts'
 import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import { ENCODING_BUDGET } from '../../service/read/encoding-budget.ts'
-import { batchChecksum } from './batch-checksum.ts'
+import { batchChecksum, changeBatchHeader } from './batch-checksum.ts'
 
 const OFFSET_DELTA_MAX = 2 ** 31 - 1
 /** The memory of the objects around a cached encoding. */
@@ -26,21 +26,21 @@ export function kafkaBatches(
       placed(Buffer.allocUnsafe(BATCH_AT.magic), batch.baseOffset, sent.length),
       sent.subarray(BATCH_AT.magic),
     ]
+  if (sent !== undefined) return [headerWithAppendTime(sent, batch), sent.subarray(BATCH_AT.records)]
   const first = batch.indexAt(fromOffset)
   const end = batch.indexAt(untilOffset)
-  if (sent === undefined && (first > 0 || end < batch.recordCount)) return encode(batch, first, end)
+  if (first > 0 || end < batch.recordCount) return encode(batch, first, end)
   const known = encodings.get(batch)?.parts
   if (known !== undefined) return known
-  const parts = sent === undefined ? encode(batch, first, end) : [withAppendTime(sent, batch)]
+  const parts = encode(batch, first, end)
   encodings.set(batch, cached(parts))
   return parts
 }
 
-/** A copy of a producer's batch with the time of its append, which only the leader has known. */
-function withAppendTime(sent: Buffer, { baseOffset, appendedAtMs }: CommittedBatch): Buffer {
-  const bytes = placed(Buffer.from(sent), baseOffset, sent.length)
-  writeU64(bytes, appendedAtMs, BATCH_AT.maxTimestamp)
-  writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
+/** The header of a producer's batch with the time of its append, which only the leader has known. */
+function headerWithAppendTime(sent: Buffer, { baseOffset, appendedAtMs }: CommittedBatch): Buffer {
+  const bytes = placed(Buffer.from(sent.subarray(0, BATCH_AT.records)), baseOffset, sent.length)
+  changeBatchHeader(bytes, () => writeU64(bytes, appendedAtMs, BATCH_AT.maxTimestamp))
   return bytes
 }
 

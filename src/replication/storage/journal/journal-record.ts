@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { fastCrc32 } from '../../../base/codec/native-crc.ts'
 import {
   asBuffer,
   ByteReader,
@@ -242,7 +243,7 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord 
 /** Returns one entry of a journal record, or undefined if its body fails the checksum. The body is a view, not a copy. */
 export function entryOf(record: PersistRecord, stored: StoredEntry): Entry | undefined {
   const body = record.value.subarray(stored.bodyAt, stored.bodyAt + stored.bodyLength)
-  if (crc32(body) !== stored.crc) return undefined
+  if (fastCrc32(body) !== stored.crc) return undefined
   const { slot, kind, origin, recordCount, crc, chain } = stored
   return { slot, kind, origin, recordCount, crc, chain, body }
 }

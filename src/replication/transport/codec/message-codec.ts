@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib'
+import { fastCrc32 } from '../../../base/codec/native-crc.ts'
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import {
   bool,
@@ -104,5 +104,5 @@ export function damagedEntryOf(message: Message): Entry | undefined {
 }
 
 function isDamaged({ body, crc }: Entry): boolean {
-  return crc32(body) !== crc
+  return fastCrc32(body) !== crc
 }

@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib'
+import { fastCrc32 } from '../../../base/codec/native-crc.ts'
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
@@ -88,7 +88,7 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
     if (record !== undefined) (stripped ??= [])[index] = record
   })
   const content = folded ?? bytes
-  return crc32(stripped ? contentWith(stripped, content, header) : content.subarray(header.contentStart))
+  return fastCrc32(stripped ? contentWith(stripped, content, header) : content.subarray(header.contentStart))
 }
 
 /** The record lengths and records of a batch, with some of the records replaced. */
