@@ -15,8 +15,9 @@ import {
   type FetchReply,
   type Granted,
   type FetchOutcome,
+  type SettleCall,
 } from './coordinator/fetch-protocol.ts'
-import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
+import type { CoordinatorHost } from './coordinator/leadership.ts'
 import { decodeToken, encodeToken } from './delivery-token.ts'
 import { Inbox } from './inbox.ts'
 import { readLease, type LeaseContent } from './leased-records.ts'
@@ -52,8 +53,8 @@ interface Fetch {
 function defineCalls(shards: ShardRouter) {
   return {
     fetch: shards.define('groups.fetch', 'idempotent', ({ fetches }, call: FetchCall) => fetches.fetch(call)),
-    settle: shards.define('groups.settle', 'idempotent', ({ fetches }, call: [GroupKey, SettleCommand]) =>
-      fetches.settle(...call),
+    settle: shards.define('groups.settle', 'idempotent', ({ fetches }, call: SettleCall) =>
+      fetches.settle(call),
     ),
     collect: shards.define('groups.collect', 'read-only', ({ fetches }, call: CollectCall, { abort }) =>
       fetches.collect(call, abort?.signal),
@@ -87,7 +88,7 @@ export class Deliveries {
   async settle(ref: GroupRef, settlement: Settlement): Promise<Settled> {
     const { clock } = this.#host
     const sentAtMs = clock.nowMs()
-    const { leaseMs, ...result } = await this.#send(ref, settleCommand(ref, settlement))
+    const { leaseMs, ...result } = await this.#send(ref, settleCommand(ref, settlement), settlement.idleUntil)
     return { ...result, leaseMs: leaseMs && Math.max(0, Math.floor(sentAtMs + leaseMs - clock.nowMs())) }
   }
 
@@ -102,7 +103,8 @@ export class Deliveries {
     }
     const shard = await this.#shards.shardOf(ref)
     const inbox = this.#inboxOf(shard)
-    const request = options.idempotencyKey === undefined ? newId() : `key ${options.idempotencyKey}`
+    const request =
+      options.idempotencyKey === undefined ? (options.followUp ?? newId()) : `key ${options.idempotencyKey}`
     const fetch: Fetch = {
       ref,
       options,
@@ -245,8 +247,8 @@ export class Deliveries {
     void inbox.cancel({ inbox: inbox.id, ticket, topicId: ref.topic.id, name: ref.name, request, release })
   }
 
-  #send(ref: GroupRef, command: SettleCommand): Promise<Settled> {
-    return this.#shards.call(ref, this.#calls.settle, [groupKey(ref), command])
+  #send(ref: GroupRef, command: SettleCommand, idleUntil?: string): Promise<Settled> {
+    return this.#shards.call(ref, this.#calls.settle, { key: groupKey(ref), command, idleUntil })
   }
 
   #inboxOf(shard: PartitionPlacement): Inbox {

@@ -101,7 +101,7 @@ export async function fetchCharged(
   ref: GroupRef,
   request: Omit<FetchRequest, 'reserve'>,
 ): Promise<Fetched> {
-  const { mode, partitions, limit, bytesMax, waitMs, idempotencyKey, settle, signal } = request
+  const { mode, partitions, limit, bytesMax, waitMs, idempotencyKey, followUp, settle, signal } = request
   const worker =
     request.worker ?? ref.holder?.caller.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
   const claim = account.claim('responses')
@@ -115,6 +115,7 @@ export async function fetchCharged(
       bytesMax,
       waitMs,
       idempotencyKey,
+      followUp,
       settle,
       signal,
       reserve,

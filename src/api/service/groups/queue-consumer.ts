@@ -1,6 +1,7 @@
+import { randomUUID } from 'node:crypto'
 import { groupBy } from '../../../base/collections.ts'
 import type { Timers } from '../../../base/time/clock.ts'
-import type { Fetched, GroupRef, Settlement } from '../../../services/groups/port/groups.ts'
+import type { Fetched, GroupRef, Settled, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
 import { creditBytesOf, type Credit } from '../read/credit.ts'
@@ -33,7 +34,11 @@ export class QueueConsumer implements ModeConsumer {
   readonly #name: string | undefined
   readonly #timers: Timers
   readonly #held = new HeldDeliveries()
-  readonly #settlements: Settlements
+  readonly #settlements = new Settlements((settlement) => this.#send(settlement))
+  /** The fetch that follows the latest delivery, until it has ended. */
+  #followUp: { readonly id: string; isSent: boolean } | undefined
+  /** Whether the client awaits `acked` before it grants credit. Once true it stays so, because each wrong guess would stall the client. */
+  #awaitsAcks: boolean | undefined
   /** The latest delivery of a record that is suspected of crashing its workers. */
   #isolated: string | undefined
   #extendingAll: Promise<Acked> | undefined
@@ -48,10 +53,6 @@ export class QueueConsumer implements ModeConsumer {
     this.#name = member
     this.#timers = worker.caller.options.timers
     worker.signal.addEventListener('abort', () => this.#fetching.abort())
-    const { ports } = worker.caller
-    this.#settlements = new Settlements((settlement) =>
-      worker.retry(() => ports.groups.settle(group, settlement)),
-    )
   }
 
   /** Always reports zeros, because a queue worker has no partitions of its own. */
@@ -153,7 +154,17 @@ export class QueueConsumer implements ModeConsumer {
       waitMs: WAIT_MS,
       signal,
     } as const
-    return this.#worker.retry(() => fetchCharged(this.#worker.caller, this.#group, request), signal)
+    return this.#worker.retry(async () => {
+      if (this.#followUp !== undefined) this.#followUp.isSent = true
+      try {
+        return await fetchCharged(this.#worker.caller, this.#group, {
+          ...request,
+          followUp: this.#followUp?.id,
+        })
+      } finally {
+        this.#followUp = undefined
+      }
+    }, signal)
   }
 
   async #deliver({ delivery, records, leaseMs, terms, isIsolated }: Fetched): Promise<void> {
@@ -171,6 +182,7 @@ export class QueueConsumer implements ModeConsumer {
     }
     if (terms !== undefined) this.#worker.setTerms(terms)
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
+    this.#followUp = { id: randomUUID(), isSent: false }
     if (isIsolated) this.#isolated = delivery
     const leftMs = Math.max(0, Math.floor(expiresAtMs - this.#timers.nowMs()))
     // Send one message per partition. A message has a single `source`: the per-partition producer id for the worker's results.
@@ -193,6 +205,19 @@ export class QueueConsumer implements ModeConsumer {
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#timers.nowMs() + leaseMs
     return { lost, leaseMs, paused }
+  }
+
+  /** Lets an ack wait for the next lease if that cannot hold up the client: it has no other record, and fetches without the reply. */
+  async #send(settlement: Settlement): Promise<Settled> {
+    const worker = this.#worker
+    const next = this.#held.recordCount === 0 && worker.isOpen ? this.#followUp : undefined
+    const wasSent = next?.isSent === true
+    const idleUntil = wasSent || this.#awaitsAcks === false ? next?.id : undefined
+    const settled = await worker.retry(() =>
+      worker.caller.ports.groups.settle(this.#group, { ...settlement, idleUntil }),
+    )
+    if (next !== undefined && !wasSent) this.#awaitsAcks ||= !next.isSent
+    return settled
   }
 
   /** Extends all leases. Concurrent calls share one round of requests, because one small frame can cause thousands of requests. */

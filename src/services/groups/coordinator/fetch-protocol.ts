@@ -1,5 +1,5 @@
 // The messages about fetches between a broker and a coordinator. DESIGN.md explains the protocol.
-import type { Settled } from '../port/groups.ts'
+import type { Settled, Settlement } from '../port/groups.ts'
 import type { GroupMode, LeaseSettings } from '../port/settings.ts'
 import type { Lease, SettleCommand, EmptyReason } from '../machine/commands.ts'
 import type { GroupKey } from './leadership.ts'
@@ -27,6 +27,11 @@ export interface FetchCall extends LeaseRequest, Sender {
   readonly partitions?: readonly number[] | undefined
   readonly settle: readonly SettleCommand[]
   readonly waitMs: number
+}
+
+export interface SettleCall extends Pick<Settlement, 'idleUntil'> {
+  readonly key: GroupKey
+  readonly command: SettleCommand
 }
 
 export interface Granted extends Lease {

@@ -84,6 +84,11 @@ export class FetchQueue {
     return this.#queue.has(request) || this.#leasing.has(request)
   }
 
+  /** Whether a lease for this request is proposed or granted. */
+  isServed(request: string): boolean {
+    return this.#leasing.has(request) || this.#group.deliveries.has(request)
+  }
+
   availability(): Availability {
     const { machine, time } = this.#leadership
     return machine.availability(this.#group, this.#logs(), time.atMs(), this.#partitions)

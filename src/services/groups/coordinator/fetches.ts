@@ -11,6 +11,7 @@ import {
   type CollectReply,
   type FetchCall,
   type FetchReply,
+  type SettleCall,
 } from './fetch-protocol.ts'
 import { FetchQueue, type LogReaders } from './fetch-queue.ts'
 import { groupNotFound, type GroupKey, type ShardLeadership } from './leadership.ts'
@@ -23,6 +24,8 @@ export const WAITING_PER_GROUP_MAX = 10_000
  * a group's fetches wait on, because each subset has its own queue, which may propose a lease for every new record.
  */
 const PARTITION_SETS_MAX = 100
+/** An ack does not wait if its lease has less time left. It is far above the wait, because timers are late on a busy broker. */
+const LEASE_LEFT_MS_MIN = 1_000
 
 /** Serves the fetches, acks and nacks of one shard. If a fetch must wait, its broker collects the outcome later from a `Mailbox`. */
 export class Fetches {
@@ -52,12 +55,15 @@ export class Fetches {
   }
 
   /** Applies a worker's acks, nacks and releases. The returned `leaseMs` counts from the arrival of the call. */
-  async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
+  async settle({ key, command, idleUntil }: SettleCall): Promise<Settled> {
     const at = this.#leadership.time.atMs()
     const group = await this.#reach(key, [command])
     if (command.gaps !== undefined)
       command = { ...command, lost: await lostAmong(this.#leadership, group, command.gaps) }
-    const { settled, lost, expiresAt } = await this.#leadership.submit(command)
+    const isIdle = idleUntil !== undefined && !this.#queueOf(group).isServed(idleUntil)
+    const { settled, lost, expiresAt } = await (isIdle && isOnlyAck(command)
+      ? this.#leadership.submitWithNext(command, () => this.#isUrgent(group, command))
+      : this.#leadership.submit(command))
     return {
       settled,
       lost,
@@ -101,6 +107,18 @@ export class Fetches {
     if (group === undefined || !release) return
     const queues = [...(this.#queues.get(group)?.values() ?? [])]
     await (queues.find((queue) => queue.has(request)) ?? this.#queueOf(group)).release(request)
+  }
+
+  /** Whether other records may be waiting for this ack, or its lease is about to end. */
+  #isUrgent(group: ConsumerGroup, { delivery }: SettleCommand): boolean {
+    const { machine, time } = this.#leadership
+    return (
+      group.mode === 'ordered' ||
+      group.config.order === 'key' ||
+      group.running >= (group.config.maxConcurrency ?? Infinity) ||
+      group.partitions.some(({ index }) => !machine.hasSpace(group, index)) ||
+      (machine.delivery(group, delivery)?.expiresAt ?? 0) < time.atMs() + LEASE_LEFT_MS_MIN
+    )
   }
 
   async #leaseOrWait(
@@ -174,4 +192,8 @@ export class Fetches {
     queues.set(key, (queue = new FetchQueue(this.#leadership, this.#readers, group, partitions)))
     return queue
   }
+}
+
+function isOnlyAck({ nack = [], release = [], rest, extend }: SettleCommand): boolean {
+  return nack.length + release.length === 0 && (rest?.as ?? 'done') === 'done' && extend !== true
 }

@@ -3,7 +3,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { notLeader } from '../../../replication/errors.ts'
 import type { TaskRunner } from '../../../base/time/background-task.ts'
-import { sleep, type Clock } from '../../../base/time/clock.ts'
+import { sleep, type Clock, type Timer } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Owners } from '../../access/owner.ts'
@@ -22,6 +22,8 @@ import type { Alarm, ShardTime } from '../../../replication/shards/shard-time.ts
 import type { Shard } from './shard.ts'
 
 export const COMMAND_TIMEOUT_MS = 5_000
+/** The longest time that a command waits to share the entry of the next one. */
+export const DEFERRED_MS_MAX = 25
 const GROWTH_MS = 2_000
 const POLL_MS = { min: 1, max: 50 }
 
@@ -67,6 +69,9 @@ export class ShardLeadership {
   readonly #shard: Shard
   /** Aborted with a 'no-leader' error when the leadership ends. */
   readonly signal: AbortSignal
+  readonly #deferred: { submit(): void; isUrgent(): boolean }[] = []
+  /** Set while commands are deferred. */
+  #deferral: Timer | undefined
 
   constructor(shard: Shard, host: CoordinatorHost, signal: AbortSignal) {
     this.#shard = shard
@@ -78,7 +83,10 @@ export class ShardLeadership {
     this.time = shard.lead(host.clock, signal, (entry) => {
       this.events.emit('applied', entry)
       for (const group of entry.changed) this.events.emit('changed', group)
+      if (this.#deferral !== undefined && this.#deferred.some((each) => each.isUrgent()))
+        this.#submitDeferred()
     })
+    signal.addEventListener('abort', this.#submitDeferred)
   }
 
   alarm(run: () => void): Alarm {
@@ -88,6 +96,7 @@ export class ShardLeadership {
   /** Commands enter the log in the order of the calls. A refusal by the machine is thrown as an error. */
   async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
+    if (this.#deferral !== undefined) this.#submitDeferred()
     const { level } = this.host.metadata
     // If the cluster's feature level has risen, raise the shard's with a `tick`, so all replicas switch rules at the same entry.
     const commands: ShardCommand[] =
@@ -97,6 +106,24 @@ export class ShardLeadership {
     if (!isRefusal(result)) return result as Results[Own['kind']]
     const facts = result.error === 'group-not-found' ? { deleted: true } : (result.facts ?? {})
     throw new SynodError(result.error, result.detail, { facts, hint: result.hint })
+  }
+
+  /** Like `submit`, but waits for the shard's next command to share its entry. `isUrgent` ends the wait, and is asked after each entry. */
+  submitWithNext<Own extends ShardCommand>(
+    command: Own,
+    isUrgent: () => boolean,
+  ): Promise<Results[Own['kind']]> {
+    if (isUrgent()) return this.submit(command)
+    this.#deferral ??= this.clock.later(this.#submitDeferred, DEFERRED_MS_MAX)
+    return new Promise((resolve) =>
+      this.#deferred.push({ submit: () => resolve(this.submit(command)), isUrgent }),
+    )
+  }
+
+  readonly #submitDeferred = (): void => {
+    this.#deferral?.cancel()
+    this.#deferral = undefined
+    for (const each of this.#deferred.splice(0)) each.submit()
   }
 
   /** Resolves once a quorum has confirmed this leader, so that the machine is not stale. Error: 'no-leader'. */

@@ -199,6 +199,8 @@ export interface FetchRequest {
   readonly waitMs: number
   /** A repeated fetch with the same key returns the same records while they are leased. */
   readonly idempotencyKey?: string | undefined
+  /** Set by a subscription for the fetch that follows a delivery: a random id, which must never be used for a second call. */
+  readonly followUp?: string | undefined
   /** Acks and nacks of earlier deliveries. They are applied first, without waiting for new records. */
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
@@ -268,6 +270,8 @@ export interface Settlement {
   readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
   /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
   readonly extend?: boolean | undefined
+  /** The `followUp` of the worker's next fetch, if the worker is idle until that returns. An ack may then wait briefly to share its log entry. */
+  readonly idleUntil?: string | undefined
 }
 
 /** An ack in a transaction. Without `done`, it covers the rest of the delivery. A member's position moves past its last record. */

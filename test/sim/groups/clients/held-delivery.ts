@@ -93,6 +93,8 @@ export class HeldDelivery {
         released: named('released'),
         rest: rest && { as: rest },
         extend,
+        // Half of the final acks may be deferred, as those of a subscription are.
+        idleUntil: last === 'done' && this.#id % 2 === 0 ? 'a later fetch' : undefined,
       },
       confirm: ({ lost, leaseMs }) => {
         const isKept = (job: Job) =>
