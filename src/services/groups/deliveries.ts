@@ -173,6 +173,7 @@ export class Deliveries {
           worker: options.worker,
           limit: Math.min(options.limit, GROUP_LIMITS.recordsPerDelivery),
           waitMs: Math.max(0, Math.ceil(fetch.deadlineMs - sentAtMs)),
+          isFollowUp: options.followUp !== undefined,
           inbox: inbox.id,
           ticket,
         },

@@ -27,6 +27,8 @@ export interface FetchCall extends LeaseRequest, Sender {
   readonly partitions?: readonly number[] | undefined
   readonly settle: readonly SettleCommand[]
   readonly waitMs: number
+  /** See `FetchRequest.followUp`. */
+  readonly isFollowUp: boolean
 }
 
 export interface SettleCall extends Pick<Settlement, 'idleUntil'> {

@@ -138,7 +138,8 @@ export class Fetches {
     // The first fetch in line asks the leaders for the log ends: local replicas may lack records that the client just produced.
     const isFirst = () => !mayWait || queue.waiterCount === 0
     if (isFirst() && !(isSettling && mayWait) && queue.availability().records < call.limit) {
-      await queue.ranges.refresh()
+      // A subscription gets those records a moment later anyway.
+      if (!(call.isFollowUp && mayWait)) await queue.ranges.refresh()
       queue.recordTrims()
       const reading = queue.lookAhead()
       if (reading !== undefined) await reading

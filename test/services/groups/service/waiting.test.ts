@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { RangeSources } from '../../../../src/services/groups/consumed/range-sources.ts'
 import { WAITING_PER_GROUP_MAX } from '../../../../src/services/groups/coordinator/fetches.ts'
 import { OUTSTANDING_REQUESTS_MAX } from '../../../../src/replication/transport/limits.ts'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
@@ -134,4 +135,17 @@ test('a fetch for some partitions gets only their records and retries, and holds
   await produce('a', 0)
   assert.equal(valuesOf(await cluster.finish(first, { withinMs: 50 })), 'a')
   assert.equal(valuesOf(await fetch()), 'b')
+})
+
+test("the fetch that follows a subscription's delivery asks no leaders, and any other does @long", async (t) => {
+  const { cluster, startFetch, waiting, produce } = await groupScene(t, { partitions: 3 })
+  const asks = t.mock.method(RangeSources.prototype, 'freshest').mock
+  for (const followUp of [undefined, 'next']) {
+    asks.resetCalls()
+    const next = startFetch({ followUp })
+    await waiting(1)
+    await produce('a')
+    assert.equal(valuesOf(await cluster.finish(next, { withinMs: 50 })), 'a')
+    assert.equal(asks.callCount() > 0, followUp === undefined)
+  }
 })
