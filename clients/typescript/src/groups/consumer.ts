@@ -93,17 +93,18 @@ export class Consumer {
   /** Acknowledges a job's records after its handler has returned. Skips aborted records, whose handler may have returned early. */
   complete(job: Job): void {
     for (const lease of job.leases) if (lease.isRunning) lease.checkOutputs()
-    this.settle(job.leases, DONE)
+    this.settle(job.leases, DONE, true)
   }
 
   /** Reports `outcome` for the records still in progress. A record whose transaction has not committed may get another outcome. */
-  settle(leases: readonly Lease[], outcome: Outcome): void {
+  settle(leases: readonly Lease[], outcome: Outcome, hasEnded = false): void {
     this.#pulse()
     const running = leases.filter(({ isRunning }) => isRunning)
     const uncommitted = running.filter((lease) => lease.replacementOf(outcome) !== undefined)
     this.#report(
       running.filter((lease) => lease.replacementOf(outcome) === undefined),
       outcome,
+      hasEnded,
     )
     for (const replacement of new Set(uncommitted.map((lease) => lease.replacementOf(outcome) as Outcome)))
       this.#report(
@@ -156,9 +157,9 @@ export class Consumer {
     if (job !== undefined) this.finish(job)
   }
 
-  #report(leases: readonly Lease[], outcome: Outcome): void {
+  #report(leases: readonly Lease[], outcome: Outcome, hasEnded = false): void {
     const settled = leases.filter((lease) => lease.settle(outcome))
-    if (settled.length > 0) this.#mode?.report(settled, performance.now())
+    if (settled.length > 0) this.#mode?.report(settled, performance.now(), hasEnded)
   }
 
   #startNext(): boolean {

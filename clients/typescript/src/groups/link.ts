@@ -94,7 +94,8 @@ export class Link {
     if (!this.isSubscribed || count === 0) return
     const records = Math.max(0, count - this.#credit.records)
     const bytes = GRANT_BYTES - this.#credit.bytes
-    if (records === 0 && bytes === 0) return
+    // Bytes alone get a frame only when they run low. Otherwise each delivery would cost one.
+    if (records === 0 && bytes < GRANT_BYTES / 2) return
     this.#credit = { records: this.#credit.records + records, bytes: GRANT_BYTES }
     this.send({ type: 'credit', sid: SID, records, bytes })
   }

@@ -13,8 +13,8 @@ export interface Mode {
   creditFor(idleCount: number): number
   /** The records for one handler: a full batch, or a smaller one whose first record arrived by `dueMs`. */
   take(dueMs: number): readonly Lease[] | undefined
-  /** Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect. */
-  report(leases: readonly Lease[], nowMs: number): void
+  /** Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect. `hasEnded`: their handler is over. */
+  report(leases: readonly Lease[], nowMs: number, hasEnded: boolean): void
   /** Called when the handler that got these records from `take` has ended. */
   finish(leases: readonly Lease[]): void
   /** Releases the records that no handler has started, and sends pending acks. Called repeatedly while the consumer stops. */

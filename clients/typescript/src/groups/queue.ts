@@ -34,6 +34,8 @@ export class QueueMode implements Mode {
   readonly #held = new Map<string, Lease>()
   /** The requests that await their `acked`, by id. */
   readonly #unconfirmed = new Map<number, Request>()
+  /** The deliveries whose finished records are acknowledged in a microtask. */
+  readonly #due = new Set<Delivery>()
   #lastId = 0
   /** No handler starts until the broker has confirmed all requests up to this id. */
   #awaitedId = 0
@@ -93,6 +95,8 @@ export class QueueMode implements Mode {
   take(dueMs: number): readonly Lease[] | undefined {
     const [first] = this.#ready
     if (first === undefined || this.#isInDoubt()) return undefined
+    // The next handler may block or crash the process.
+    this.#ackDue(this.#tickedAtMs)
     // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
     const retryAt = this.#limit === 1 ? -1 : this.#ready.findIndex(({ attempt }) => attempt > 1)
     if (retryAt < 0 && this.#ready.length < this.#limit && first.receivedAtMs > dueMs) return undefined
@@ -104,7 +108,7 @@ export class QueueMode implements Mode {
   }
 
   /** Sends outcomes. While a delivery has an ack in flight and records in progress, its finished records wait for the next ack. */
-  report(leases: readonly Lease[], nowMs: number): void {
+  report(leases: readonly Lease[], nowMs: number, hasEnded = false): void {
     for (let from = 0, to = 1; from < leases.length; to++) {
       const first = leases[from] as Lease
       const delivery = first.delivery as Delivery
@@ -113,8 +117,10 @@ export class QueueMode implements Mode {
       if (first.outcome === DONE) delivery.done.push(...run)
       else this.#request(delivery, run, ackOf(delivery.token, run, first.outcome as Outcome), nowMs)
       for (const lease of run) this.#detach(lease, nowMs)
-      if (!delivery.isAcking) this.#ackDone(delivery, nowMs)
       from = to
+      if (delivery.isAcking) continue
+      if (hasEnded) this.#ackSoon(delivery, nowMs)
+      else this.#ackDone(delivery, nowMs)
     }
   }
 
@@ -175,6 +181,17 @@ export class QueueMode implements Mode {
   #settle(leases: readonly Lease[], outcome: Outcome, nowMs: number): void {
     for (const lease of leases) lease.settle(outcome)
     this.report(leases, nowMs)
+  }
+
+  /** Lets handlers that end together share an ack. A broker writes the acks of a delivery one after the other. */
+  #ackSoon(delivery: Delivery, nowMs: number): void {
+    if (this.#due.size === 0) queueMicrotask(() => this.#ackDue(nowMs))
+    this.#due.add(delivery)
+  }
+
+  #ackDue(nowMs: number): void {
+    for (const delivery of this.#due) this.#ackDone(delivery, nowMs)
+    this.#due.clear()
   }
 
   #ackDone(delivery: Delivery, nowMs: number): void {
