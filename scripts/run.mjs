@@ -83,6 +83,11 @@ const PROGRAMS = {
       '2,000 connections send, hold and stall, while a modest key produces and reads',
     ],
     idle: ['bench/topics/idle', 'what 1,000 idle topics cost'],
+    jobs: [
+      'bench/compare/main',
+      "from the producer's call to the ack, against BullMQ and NATS",
+      ['jobs-1', 'jobs-64'],
+    ],
     'jwt-flood': ['bench/security/jwt-flood', 'produce latency during a flood of forged JWTs'],
     kafka: ['bench/kafka/main', 'against Apache Kafka: throughput, memory, start, and kill -9 of a leader'],
     keys: [
@@ -171,7 +176,8 @@ if (name === undefined) {
 // The bundle contains the API's documents, so it cannot be built before them.
 execSync(name === 'api' ? 'node scripts/transpile.mjs' : 'npm run --silent build', { stdio: 'inherit' })
 // The program runs in this process, so that it gets the signals.
-const file = resolve('dist', `${programs[name][0]}.js`)
-process.argv.splice(1, Infinity, file, ...words)
+const [path, , firstWords = []] = programs[name]
+const file = resolve('dist', `${path}.js`)
+process.argv.splice(1, Infinity, file, ...firstWords, ...words)
 await import(pathToFileURL(file).href)
 if (name === 'api') execFileSync(resolve('clients/generate.sh'), { stdio: 'inherit' })

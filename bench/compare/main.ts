@@ -7,6 +7,7 @@ import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 import { Bodies } from './bodies.ts'
 import { deliverTo } from './followers.ts'
+import { startBullMq } from './systems/bullmq.ts'
 import { startCeiling } from './systems/ceiling.ts'
 import { startEtcd } from './systems/etcd.ts'
 import { startMachine } from './systems/machine.ts'
@@ -21,8 +22,9 @@ import { WORKLOADS, type Workload } from './workloads.ts'
 const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise<System | undefined>>> = {
   nats: startNats,
   etcd: startEtcd,
+  bullmq: startBullMq,
 }
-const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
+const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd,bullmq] [--rounds 3] [--seconds 4] [--syncs]
   [--against CHECKOUT | --tls | --processes COUNT] [--cloud]
 Runs the same workloads on Synod and other systems in turn. See bench/README.md.`
 const WARM_UP_SECONDS = 3
@@ -62,15 +64,14 @@ async function main(): Promise<number> {
     systems.push(synod)
     if (processes !== undefined) systems.push(await startMachine(folder, bodies, 1))
     else if (options.tls) systems.push(await startSynodWithTls(folder, bodies))
-    else if (options.against === undefined) systems.push(await startCeiling(folder, bodies))
-    else {
+    else if (options.against !== undefined) {
       const other = await startSynod(
         join(folder, 'other'),
         bodies,
         resolve(options.against, 'dist/synod/main.js'),
       )
       systems.push({ ...other, name: 'other checkout' })
-    }
+    } else if (!options.workloads.every(isJobs)) systems.push(await startCeiling(folder, bodies))
     for (const name of options.peers) {
       const peer = await PEERS[name]!(folder, bodies)
       if (peer === undefined) console.log(`${name} is missing: sh bench/peers/install.sh`)
@@ -104,9 +105,14 @@ async function main(): Promise<number> {
 }
 
 /** Names the file of results, so that other runs do not replace the one from which `chart` draws. */
-function kindOf({ cloud, peers }: Options): string {
+function kindOf({ cloud, peers, workloads }: Options): string {
+  if (workloads.every(isJobs)) return cloud ? 'jobs-cloud' : 'jobs'
   if (cloud) return 'cloud'
   return peers.includes('nats') ? 'compare' : 'synod'
+}
+
+function isJobs({ via }: Workload): boolean {
+  return via === 'jobs'
 }
 
 function readOptions(): Options | undefined {
@@ -123,18 +129,21 @@ function readOptions(): Options | undefined {
       syncs: { type: 'boolean', default: false },
     },
   })
-  const names = positionals.length === 0 ? WORKLOADS.map(({ name }) => name) : positionals
+  const names =
+    positionals.length === 0 ? WORKLOADS.filter((each) => !isJobs(each)).map(({ name }) => name) : positionals
   const workloads = WORKLOADS.filter(({ name }) => names.includes(name))
   const { against, syncs, tls, cloud } = values
   const processes = values.processes === undefined ? undefined : Number(values.processes)
-  const defaultPeers = against === undefined && !tls && processes === undefined ? Object.keys(PEERS) : []
+  const rivals = new Set(workloads.flatMap((each) => ['nats', isJobs(each) ? 'bullmq' : 'etcd']))
+  const defaultPeers = against === undefined && !tls && processes === undefined ? [...rivals] : []
   const peers = values.peers?.split(',').filter((name) => name !== '') ?? defaultPeers
   const [rounds, seconds] = [Number(values.rounds), Number(values.seconds)]
   const isKnown = workloads.length === new Set(names).size && peers.every((name) => name in PEERS)
   const isCounted = [rounds, seconds, (processes ?? 2) - 1].every(
     (count) => Number.isInteger(count) && count > 0,
   )
-  return isKnown && isCounted
+  const isSupported = !workloads.some(isJobs) || (!tls && processes === undefined)
+  return isKnown && isCounted && isSupported
     ? { workloads, peers, rounds, seconds, syncs, against, tls, processes, cloud }
     : undefined
 }
@@ -151,6 +160,8 @@ async function compare(systems: readonly System[], workload: Workload, options: 
 }
 
 function canTake(system: System, { reading, via }: Workload): boolean {
+  if (via === 'jobs') return system.jobs !== undefined
+  if (system.hasOnlyJobs === true) return false
   if (reading === undefined) return via !== 'library' || system.library !== undefined
   return reading === 'times' ? system.deliver !== undefined : system.follow !== undefined
 }

@@ -1,6 +1,7 @@
 import { spawn, type ChildProcess, type ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, openSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { connect } from 'node:net'
 import { delimiter, join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
@@ -11,7 +12,7 @@ import type { LoadResult } from './system.ts'
 type Flags = Readonly<Record<string, string | number>>
 
 const PEERS = fileURLToPath(new URL('../../../bench/peers', import.meta.url))
-export const CACHE = join(PEERS, '../.cache')
+const CACHE = join(PEERS, '../.cache')
 const STARTED_WITHIN_MS = 30_000
 
 /** Finds a program that bench/peers/install.sh installs. */
@@ -19,6 +20,9 @@ export function programOf(name: string): string | undefined {
   const folders = [CACHE, ...(process.env['PATH'] ?? '').split(delimiter)]
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path))
 }
+
+/** Loads a package that bench/peers/install.sh installs. */
+export const requirePeer: (name: string) => unknown = createRequire(join(CACHE, 'package.json'))
 
 export const POST_LUA = join(PEERS, 'post.lua')
 

@@ -27,6 +27,10 @@ export interface System {
   readonly session?: (work: Work) => Promise<LoadResult>
   /** Like `load`, with one record per call of the system's own JavaScript client. */
   readonly library?: (work: Work) => Promise<LoadResult>
+  /** Like `library`, but each call lasts until a worker of a queue has acknowledged its record. */
+  readonly jobs?: (work: Work) => Promise<LoadResult>
+  /** The system is no log, so it takes no other workload. */
+  readonly hasOnlyJobs?: boolean
   /** Sends single records at a fixed rate per second. `inFlight` is only a limit. */
   readonly atRate?: (work: Work, perSecond: number) => Promise<LoadResult>
   /** Sends one record at a time and measures until it arrives at a subscriber. */

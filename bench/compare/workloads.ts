@@ -10,8 +10,8 @@ export interface Workload {
   readonly hasSchema?: boolean
   /** Measure deliveries instead of responses: their latency ('times'), or the throughput to many subscribers. */
   readonly reading?: 'times' | { readonly subscribers: number; readonly isBinary: boolean }
-  /** Produce over one session of Synod, or through each system's JavaScript client, instead of with the load generators. */
-  readonly via?: 'session' | 'library'
+  /** Produce over one session of Synod, or through each system's JavaScript client, instead of with the load generators. 'jobs' adds a worker. */
+  readonly via?: 'session' | 'library' | 'jobs'
 }
 
 const KIB = 1024
@@ -103,5 +103,17 @@ export const WORKLOADS: readonly Workload[] = [
     question: 'W1 on topics of 100 and 1,000 partitions',
     work: { inFlight: 64, records: 1, bytes: KIB },
     partitions: [1, 100, 1_000],
+  },
+  {
+    name: 'jobs-1',
+    question: "Jobs of 1 KiB, one at a time, from the producer's call to the worker's ack",
+    work: { inFlight: 1, records: 1, bytes: KIB },
+    via: 'jobs',
+  },
+  {
+    name: 'jobs-64',
+    question: "Jobs of 1 KiB from 64 callers, from the producer's call to the worker's ack",
+    work: { inFlight: 64, records: 1, bytes: KIB },
+    via: 'jobs',
   },
 ]

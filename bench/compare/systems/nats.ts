@@ -1,5 +1,4 @@
 import { mkdir, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { eventually } from '../../../test/support/eventually.ts'
@@ -7,7 +6,8 @@ import { sizedRecords } from '../../support/json-records.ts'
 import type { Bodies } from '../bodies.ts'
 import { closedLoop } from '../closed-loop.ts'
 import { startFollowers } from '../followers.ts'
-import { CACHE, listens, loadCommand, programOf, runLoad, serve } from '../programs.ts'
+import { CONCURRENCY, runJobs, type Job, type JobHandler, type JobQueue } from '../jobs.ts'
+import { listens, loadCommand, programOf, requirePeer, runLoad, serve } from '../programs.ts'
 import type { LoadResult, System, Work } from '../system.ts'
 
 const READY_MS = 60_000
@@ -31,7 +31,7 @@ export async function startNats(folder: string, bodies: Bodies): Promise<System 
   const leader = await eventually(
     async () => {
       const { leader: name } = await runLoad<{ leader: string }>({ url: urlOf(0) }, 'create')
-      return Number(name.slice('node-'.length))
+      return indexOf(name)
     },
     { timeoutMs: READY_MS },
   )
@@ -45,6 +45,7 @@ export async function startNats(folder: string, bodies: Bodies): Promise<System 
     pids: nodes.map(({ pid }) => pid),
     load: async (work) => runLoad(await flagsOf(work)),
     library: (work) => publishWithLibrary(url, work),
+    jobs: (work) => runJobs(work, (handle) => openQueue(url, urlOf, handle)),
     atRate: async (work, rate) => runLoad({ ...(await flagsOf(work)), rate }),
     deliver: async (work) => runLoad(await flagsOf(work), 'deliver'),
     follow: ({ subscribers }) => startFollowers(...loadCommand({ url, subscribers }, 'follow')),
@@ -55,11 +56,66 @@ export async function startNats(folder: string, bodies: Bodies): Promise<System 
 /** The part of NATS' JavaScript client that the benchmark uses. `install.sh` installs it. */
 interface Library {
   connect(options: { servers: string }): Promise<{ close(): Promise<void> }>
-  jetstream(connection: object): { publish(subject: string, payload: string): Promise<unknown> }
+  jetstream(connection: object): {
+    publish(subject: string, payload: string): Promise<unknown>
+    consumers: { get(stream: string, name: string): Promise<Consumer> }
+  }
+  jetstreamManager(connection: object): Promise<{
+    streams: { add(config: object): Promise<{ cluster: { leader: string } }> }
+    consumers: { add(stream: string, config: object): Promise<unknown> }
+  }>
+}
+
+interface Consumer {
+  consume(options: {
+    max_messages: number
+    callback(message: { json(): Job; ack(): void }): void
+  }): Promise<{ close(): Promise<unknown> }>
+  info(): Promise<{ num_pending: number; num_ack_pending: number }>
+}
+
+const require = requirePeer as (name: string) => Library
+
+/** Creates a work queue with three replicas, unless it exists, and connects to its leader. */
+async function openQueue(
+  url: string,
+  urlOf: (index: number) => string,
+  handle: JobHandler,
+): Promise<JobQueue> {
+  const setup = await require('@nats-io/transport-node').connect({ servers: url })
+  const { streams, consumers } = await require('@nats-io/jetstream').jetstreamManager(setup)
+  const { cluster } = await streams.add({
+    name: 'jobs',
+    subjects: ['jobs'],
+    retention: 'workqueue',
+    num_replicas: 3,
+  })
+  await consumers.add('jobs', { durable_name: 'jobs', ack_policy: 'explicit' })
+  await setup.close()
+  const connection = await require('@nats-io/transport-node').connect({
+    servers: urlOf(indexOf(cluster.leader)),
+  })
+  const stream = require('@nats-io/jetstream').jetstream(connection)
+  const consumer = await stream.consumers.get('jobs', 'jobs')
+  const messages = await consumer.consume({
+    max_messages: CONCURRENCY,
+    callback(message) {
+      handle(message.json())
+      message.ack()
+    },
+  })
+  return {
+    add: (job) => stream.publish('jobs', JSON.stringify(job)),
+    unfinishedCount: () => consumer.info().then((info) => info.num_pending + info.num_ack_pending),
+    close: () => messages.close().then(() => connection.close()),
+  }
+}
+
+function indexOf(serverName: string): number {
+  return Number(serverName.slice('node-'.length))
 }
 
 async function publishWithLibrary(url: string, work: Work): Promise<LoadResult> {
-  const require = createRequire(join(CACHE, 'package.json')) as (name: string) => Library
   const connection = await require('@nats-io/transport-node').connect({ servers: url })
   const stream = require('@nats-io/jetstream').jetstream(connection)
   const values = sizedRecords(work.bytes).map((text): unknown => JSON.parse(text))

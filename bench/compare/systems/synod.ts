@@ -1,6 +1,7 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { createSynodClient } from 'synod-client'
+import { WebSocket } from 'ws'
 import { launchDev, MAIN, type DevCluster } from '../../../test/support/dev-cluster.ts'
 import { busiestLeader, call, json } from '../../../test/system/api.ts'
 import { sizedRecords } from '../../support/json-records.ts'
@@ -9,6 +10,7 @@ import type { Bodies } from '../bodies.ts'
 import { closedLoop } from '../closed-loop.ts'
 import { deliveryTimes } from '../delivery-times.ts'
 import { startFollowers } from '../followers.ts'
+import { CONCURRENCY, runJobs, type Job, type JobHandler, type JobQueue } from '../jobs.ts'
 import { runLoad } from '../programs.ts'
 import { sessionLoad } from '../session-load.ts'
 import type { LoadResult, Reading, System, Work } from '../system.ts'
@@ -58,7 +60,43 @@ export async function startSynod(
   const one = await on(1)
   const stop = async (): Promise<void> => void (await cluster.stop())
   const urls = cluster.brokers().map(({ url }) => url)
-  return { ...one, name: 'Synod', urls, lines: cluster.lines, on, stop }
+  const jobs = (work: Work) => runJobs(work, (handle) => openQueue(cluster, main, handle))
+  return { ...one, name: 'Synod', urls, lines: cluster.lines, jobs, on, stop }
+}
+
+/** Opens a new queue at the leader of its topic, with the client library of the checkout that `main` belongs to. */
+async function openQueue(cluster: DevCluster, main: string, handle: JobHandler): Promise<JobQueue> {
+  const libraryUrl = new URL('../clients/typescript/src/client.js', pathToFileURL(main)).href
+  const library = (await import(libraryUrl)) as { createSynodClient: typeof createSynodClient }
+  await call(cluster.brokers()[0]!.url, '/v1/topics/jobs', json('PUT', { partitions: 1 }))
+  const leader = await busiestLeader(cluster.brokers()[0]!.url, 'jobs')
+  const { url } = cluster.broker(leader)
+  const atGroup = async (name: string, init?: RequestInit) => {
+    const { status, body } = await call(url, `/v1/topics/jobs/groups/${name}`, init)
+    if (status >= 300) throw new Error(`A request for group '${name}' failed: ${JSON.stringify(body)}`)
+    return body
+  }
+  // Two of three groups have their coordinator at another broker, which is slower. Always take such a group, so that luck decides no ratio.
+  let group = ''
+  for (let number = 0; ; number++) {
+    group = `workers-${number}`
+    await atGroup(group, json('PUT', { mode: 'queue', from: 'latest' }))
+    if ((await atGroup(group))['coordinator'] !== leader) break
+    await atGroup(group, { method: 'DELETE' })
+  }
+  const client = library.createSynodClient(url, { WebSocket })
+  const stop = new AbortController()
+  const options = { group, concurrency: CONCURRENCY, signal: stop.signal }
+  const working = client.work('jobs', options, ({ value }) => handle(value as Job))
+  return {
+    add: (value) => client.produce('jobs', [{ value }]),
+    unfinishedCount: async () => Number((await atGroup(group))['lag']),
+    async close() {
+      stop.abort()
+      await working
+      await atGroup(group, { method: 'DELETE' })
+    },
+  }
 }
 
 /** The topic's URL at the broker that currently leads most of its partitions. Leader balancing can change that. */
