@@ -110,6 +110,8 @@ export interface Accepted {
   readonly ballot: Ballot
   readonly lastSlot: Slot
   readonly commit: Slot
+  /** The sender has no readers, so a Learn to it may wait. Only hosts set and use this. */
+  readonly isUnread?: true
 }
 export interface Nack {
   readonly kind: 'nack'

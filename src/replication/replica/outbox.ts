@@ -4,8 +4,10 @@ import { Waiters, type Timeout } from '../../base/time/waiters.ts'
 import type { Recorder } from '../../consensus/trace/recorder.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
+import { HeldLearns } from './held-learns.ts'
 import { REFUSALS } from './proposals.ts'
-import type { ReplicaHost } from './replica-host.ts'
+import type { Readership } from './readership.ts'
+import type { ReplicaHost, ReplicaOptions } from './replica-host.ts'
 import { serveFromStore } from './serve.ts'
 
 /** The most JSON messages from operators (`Replica.exchange`) that can wait for a replica's response at once. */
@@ -16,6 +18,9 @@ type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serve
 
 /** Sends the messages of one replica, each only after the write that it depends on is durable. */
 export class ReplicaOutbox {
+  /** Exists only at a leader that has had a follower without readers. */
+  learns: HeldLearns | undefined
+  readonly #readership: Readership
   readonly #host: ReplicaHost
   readonly #group: GroupId
   readonly #isUrgent: boolean
@@ -26,7 +31,12 @@ export class ReplicaOutbox {
   #flushes: Waiters<number> | undefined
   #durableId = 0
 
-  constructor(host: ReplicaHost, group: GroupId, trace: Recorder | undefined, isUrgent = false) {
+  constructor(
+    { host, group, isUrgent = false }: Pick<ReplicaOptions<never>, 'host' | 'group' | 'isUrgent'>,
+    trace: Recorder | undefined,
+    readership: Readership,
+  ) {
+    this.#readership = readership
     this.#trace = trace
     this.#isUrgent = isUrgent
     this.#host = host
@@ -40,6 +50,18 @@ export class ReplicaOutbox {
       void serveFromStore(this.#host, this.#group, effect, (message) =>
         this.#transmit({ kind: 'send', to: effect.to, message, after: 0 }),
       )
+  }
+
+  holdLearns(): void {
+    this.learns = new HeldLearns(this.#host.loop.clock, (to, message) =>
+      this.#transmit({ kind: 'send', to, message, after: 0 }),
+    )
+  }
+
+  /** Sends all held Learn messages, and assumes that every follower has readers until it says otherwise. */
+  releaseLearns(): void {
+    this.learns?.sendDue(Infinity)
+    this.learns = undefined
   }
 
   durable(id: number): void {
@@ -79,11 +101,13 @@ export class ReplicaOutbox {
 
   #sendNow(send: Send): void {
     for (const tap of this.#taps) tap(send.to, send.message)
-    this.#transmit(send)
+    if (this.learns?.holds(send.to, send.message) !== true) this.#transmit(send)
   }
 
   #transmit(send: Send): void {
     this.#trace?.sent(send)
-    this.#host.send(send.to, this.#group, send.message)
+    const { to, message } = send
+    const mayMark = message.kind === 'accepted' && !this.#isUrgent
+    this.#host.send(to, this.#group, mayMark ? this.#readership.marked(to, message) : message)
   }
 }

@@ -49,6 +49,8 @@ export interface ReplicaListener<Result> {
   roleChanged(role: Role, ballot: Ballot, leader: BrokerId | undefined): void
   /** The state machine was restored from a checkpoint, and the log before that is gone. */
   wasReset?(): void
+  /** Whether a reader waits for a later entry. */
+  hasWaitingReaders?(): boolean
   /** When the owner needs its next `turnEnded` at the latest, in monotonic milliseconds. */
   dueMs?(): number | undefined
 }
@@ -61,7 +63,7 @@ export interface ReplicaOptions<Result> {
   readonly logBytes: number
   readonly machine: StateMachine<Result>
   readonly tuning: PaxosTuning
-  /** The replica catches up even while the disk is busy. Meant for a small group that other groups depend on. */
+  /** The replica catches up even while the disk is busy, and hears of each commit at once. Meant for a small group that other groups depend on. */
   readonly isUrgent?: boolean | undefined
   /** Called if the state machine throws, and must stop the replica. Without it, the whole broker stops. */
   readonly onMachineFailure?: ((failure: MachineFailure) => void) | undefined

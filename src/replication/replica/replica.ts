@@ -16,6 +16,7 @@ import { LeaderRequests } from './leader-requests.ts'
 import { ReplicaOutbox } from './outbox.ts'
 import type { LoopTask } from './loop.ts'
 import { ENTRY_BYTES_MAX, entryTooLarge, Proposals, REFUSALS, type Waiting } from './proposals.ts'
+import { Readership } from './readership.ts'
 import { ReplicaHistory } from './replica-history.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
 import { MachineFailure, type StateMachine } from './state-machine.ts'
@@ -28,6 +29,7 @@ export class Replica<Result> implements LoopTask {
   readonly group: GroupId
   readonly machine: StateMachine<Result>
   readonly paxos: Paxos
+  readonly readership: Readership
   readonly trace: Recorder | undefined
   /** Tracks elections and lagging followers, for monitoring. Undefined if the host has no `observer`. */
   readonly history: ReplicaHistory | undefined
@@ -57,11 +59,12 @@ export class Replica<Result> implements LoopTask {
     const push = (event: PaxosEvent) => this.#push(event)
     this.#requests = new LeaderRequests(options.host.loop.clock, push)
     this.trace = options.host.tracer && new Recorder(options.host.tracer)
-    this.#outbox = new ReplicaOutbox(options.host, options.group, this.trace, options.isUrgent)
     this.#applier = new Applier(options, this.#proposals, { push, fail: (error) => this.#fail(error) })
     const { self, tuning, recovered } = options
     const { checksum, bootNumber, observer } = options.host
     this.paxos = new Paxos({ self, tuning, checksum, bootNumber }, recovered)
+    this.readership = new Readership(options, this.paxos)
+    this.#outbox = new ReplicaOutbox(options, this.trace, this.readership)
     this.history = observer && new ReplicaHistory(this.group, self.broker, this.paxos, observer)
   }
 
@@ -213,13 +216,27 @@ export class Replica<Result> implements LoopTask {
     if (this.#isStopped) return undefined
     try {
       const events = this.#inbox.splice(0)
+      const outbox = this.#outbox
       for (const event of events) {
-        if (event.kind === 'message') this.#host.pace.heard(this.group, event.message)
+        if (event.kind === 'message') {
+          const { from, message } = event
+          this.#host.pace.heard(this.group, message)
+          if (message.kind === 'accept') this.readership.acceptAtMs = moment.nowMs
+          const isUnread = message.kind === 'accepted' && message.isUnread === true
+          if (isUnread && outbox.learns === undefined && this.isLeader) outbox.holdLearns()
+          if (outbox.learns?.received(from, message) === true) continue
+        }
+        // A follower may have restarted, and then needs a Learn to find its leader.
+        if (event.kind === 'links') outbox.releaseLearns()
         this.#step(event, moment)
         if (event.kind === 'checkpointed') this.#applier.snapshotDelivered()
       }
       const deadlineMs = this.paxos.deadlineMs
       if (deadlineMs !== undefined && deadlineMs <= moment.nowMs) this.#step({ kind: 'tick' }, moment)
+      if (outbox.learns !== undefined && outbox.learns.dueMs <= moment.nowMs)
+        outbox.learns.sendDue(moment.nowMs)
+      const { catchUp } = this.readership
+      if (catchUp !== undefined && catchUp.slot <= this.appliedSlot) catchUp.end()
       this.#proposals.expire(moment.nowMs)
       if (this.#isHolding && !this.#mustHold) this.#offerAgain()
       this.history?.turnEnded()
@@ -272,6 +289,7 @@ export class Replica<Result> implements LoopTask {
     this.#host.snapshots.drop(this.#applier)
     this.#proposals.stop(error)
     this.#requests.stop(error)
+    this.readership.stop()
     this.trace?.stop()
   }
 
@@ -366,6 +384,7 @@ export class Replica<Result> implements LoopTask {
 
   /** On losing leadership, rejects queued proposals as safe to retry. The error names the new leader, or else the latest candidate. */
   #roleChanged(effect: Extract<Effect, { kind: 'role' }>): void {
+    this.#outbox.releaseLearns()
     if (effect.role !== 'leader' && effect.role !== 'candidate') {
       const { broker } = this.paxos.promised
       const next = effect.leader ?? (broker === this.#self ? undefined : broker)
@@ -379,6 +398,7 @@ export class Replica<Result> implements LoopTask {
     const next = Math.min(
       this.paxos.deadlineMs ?? Infinity,
       this.#proposals.deadlineMs ?? Infinity,
+      this.#outbox.learns?.dueMs ?? Infinity,
       this.#listener.dueMs?.() ?? Infinity,
     )
     return next === Infinity ? undefined : next

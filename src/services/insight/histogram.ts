@@ -91,8 +91,9 @@ export class HistogramReader {
 
   #inTurn(group: GroupId, untilMs: number, search: (log: TimedLog) => Promise<number[]>) {
     const { registry, clock } = this.#node
-    const result = this.#lastSearch.then(() => {
+    const result = this.#lastSearch.then(async () => {
       const partition = registry.get(group, Partition)
+      await partition?.replica.readership.beforeRead()
       if (partition?.isCurrent !== true || clock.nowMs() > untilMs) return null
       // The log can be trimmed, deleted or found damaged during a search. The caller then asks another replica.
       return search(partition).catch(() => null)

@@ -37,8 +37,11 @@ export class ReplicaChoice {
     },
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
-    const local = this.#localWith(group, needed, ask.isUncommitted)
-    if (local !== undefined && mayAnswerForLeader(local, this.#router)) return ask.here(local)
+    const local = this.#registry.get(group, Partition)
+    const catchUp = local?.replica.readership.beforeRead()
+    if (catchUp !== undefined) return catchUp.then(() => this.nearest(group, needed, freshness, ask))
+    const hasNeeded = local !== undefined && needed <= readableEnd(local, ask.isUncommitted)
+    if (hasNeeded && mayAnswerForLeader(local, this.#router)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
       const lagging = this.#localWith(group, needed, ask.isUncommitted)

@@ -1,5 +1,6 @@
 import { SynodError } from '../../../src/base/errors.ts'
 import { SCHEDULES_TOPIC } from '../../../src/base/topic.ts'
+import { UNREAD } from '../../../src/replication/replica/readership.ts'
 import { Replica } from '../../../src/replication/replica/replica.ts'
 import { ArchiveTarget } from '../../../src/services/log/archive/target.ts'
 import { ARCHIVE_PAGE } from '../../../src/services/log/archive/uploads.ts'
@@ -36,6 +37,8 @@ export interface AimedFaults {
   readonly repeatRate: number
   /** Participants remember only one ended transaction. The rules assume that no marker is that late. */
   readonly isForgetful: boolean
+  /** A follower counts as unread after this many Accepts without a read. */
+  readonly unreadAfterAccepts: number
   readonly store: StoreFaults
   /** The archive reads, and ends a row group or a file, after a few records. */
   readonly hasTinyBlocks: boolean
@@ -54,6 +57,7 @@ export function drawAimedFaults(random: Random, { features }: Plan): AimedFaults
     roundKeysMax: random.pick([3, Infinity]),
     repeatRate: random.pick([0, 0.1]),
     isForgetful: random.chance(0.3),
+    unreadAfterAccepts: random.fork('unread').pick([1, UNREAD.afterAccepts]),
     store: drawStoreFaults(random),
     hasTinyBlocks: random.chance(0.5),
     clone: features.includes('archive') ? drawCloneAct(random.fork('clone')) : undefined,
@@ -140,6 +144,7 @@ export function installInnerFaults(context: BrokersContext, aimed: AimedFaults, 
     return isChosen
   }
   return together(
+    () => replaced(UNREAD, 'afterAccepts', () => aimed.unreadAfterAccepts),
     wrapping(Replica, 'propose', (propose, replica) => (value) => {
       const leader =
         isCompactionStep(value.body) &&

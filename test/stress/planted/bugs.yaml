@@ -245,3 +245,18 @@ A repeated commit of a transaction without a key is reported as aborted, althoug
   from: "(verdict === 'unknown-producer' || verdict === 'stale')"
   to: "verdict === 'stale'"
   caughtBy: services/transactions/coordinator
+The first reader at a follower misses the last commit:
+  file: src/replication/replica/readership.ts
+  from: 'return this.catchUp?.done'
+  to: 'return undefined'
+  caughtBy: replication/replica/unread-followers
+A waiting reader does not count as a reader:
+  file: src/replication/replica/readership.ts
+  from: 'this.#listener.hasWaitingReaders?.() === true'
+  to: 'false'
+  caughtBy: replication/replica/unread-followers
+The news of metadata is held back:
+  file: src/replication/replica/outbox.ts
+  from: ' && !this.#isUrgent'
+  to: ''
+  caughtBy: replication/replica/unread-followers

@@ -18,7 +18,7 @@ import { groupId, type GroupId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { CONTROL_MESSAGE_BYTES_MAX, FRAME_BYTES_MAX, type LaneName } from '../limits.ts'
 import { HEARTBEAT } from './heartbeat-codec.ts'
-import { formatOfKind, type FrameFormat } from './message-codec.ts'
+import { formatOfKind, UNREAD_ACCEPTED, type FrameFormat } from './message-codec.ts'
 import { CANCEL, FAILURE, REQUEST, RESPONSE } from './request-codec.ts'
 
 const DIGEST = struct<Digest>({
@@ -90,7 +90,8 @@ export function encodeFrame<Payload>(
 }
 
 export function encodeMessageFrame(group: GroupId, message: Message): EncodedFrame {
-  return encodeFrame(group, formatOfKind(message.kind), message)
+  const isUnread = message.kind === 'accepted' && message.isUnread === true
+  return encodeFrame(group, isUnread ? UNREAD_ACCEPTED : formatOfKind(message.kind), message)
 }
 
 /**

@@ -26,9 +26,12 @@ const rows = sizedBytes(u32)
 /** The binary layouts of entry lists and checkpoint rows. Exported so that the JSON codec can map them to its schemas. */
 export const MESSAGE_PARTS = { entries, rows }
 
-/** The frame type of every message, and its fields in wire order. Never change or reuse a type. */
+/** The frame type of every message, and its fields in wire order. Never change or reuse a type. `UNREAD_ACCEPTED` has 23. */
 export const MESSAGE_FIELDS: {
-  readonly [M in Message as M['kind']]: readonly [type: number, fields: FieldLayouts<Omit<M, 'kind'>>]
+  readonly [M in Message as M['kind']]: readonly [
+    type: number,
+    fields: FieldLayouts<Omit<M, 'kind' | 'isUnread'>>,
+  ]
 } = {
   preVote: [1, { configNumber: u32, commit: slot, accepted: ballot, lastSlot: slot, attempt: u32 }],
   preVoteGranted: [2, { configNumber: u32, attempt: u32, commit: slot }],
@@ -78,6 +81,17 @@ for (const [kind, [type, fields]] of Object.entries(MESSAGE_FIELDS)) {
   BY_KIND.set(kind, format)
   BY_TYPE.set(type, format)
 }
+
+/** An Accepted with `isUnread`. The frame's type carries that flag. */
+export const UNREAD_ACCEPTED: FrameFormat<Message> = {
+  type: 23,
+  layout: struct({
+    kind: implied('accepted'),
+    ...MESSAGE_FIELDS.accepted[1],
+    isUnread: implied(true),
+  } as FieldLayouts<Message>),
+}
+BY_TYPE.set(UNREAD_ACCEPTED.type, UNREAD_ACCEPTED)
 
 export function formatOfKind(kind: MessageKind): FrameFormat<Message> {
   return BY_KIND.get(kind)!

@@ -111,6 +111,8 @@ export class RangeSources {
 
   async #serve(request: RangeRequest, { abort }: CallContext): Promise<(ReplicaRange | null)[]> {
     const { known, waitMs } = request
+    const catchUps = known.flatMap(([log]) => this.local(log)?.replica.readership.beforeRead() ?? [])
+    if (catchUps.length > 0) await Promise.all(catchUps)
     const hasNoNews = known.every(([log, end]) => (this.local(log)?.highWatermark ?? Infinity) <= end)
     if (waitMs > 0 && hasNoNews && !abort?.signal.aborted) await this.#growth(request, abort?.signal)
     return known.map(([log]) => {

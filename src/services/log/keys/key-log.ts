@@ -146,10 +146,11 @@ export class KeyLog {
     const atLeader = () =>
       this.#log.atLeader(topic, partition, call, asked(false), READ_TIMEOUT_MS, { holder })
     const local = registry.get(group, Partition)
+    const isLocal = (freshness?.consistency ?? 'local') === 'local'
+    const catchUp = isLocal ? local?.replica.readership.beforeRead() : undefined
+    if (catchUp !== undefined) await catchUp
     const mayServe = () =>
-      (freshness?.consistency ?? 'local') === 'local' &&
-      local?.isCurrent === true &&
-      local.highWatermark >= neededEnd(untilOffset, freshness)
+      isLocal && local?.isCurrent === true && local.highWatermark >= neededEnd(untilOffset, freshness)
     if (mayServe() && mayAnswerForLeader(local!, router))
       return here().catch((error: unknown) => {
         const isOwnFault = (['key-index-behind', 'replica-damaged', 'replica-behind'] as const).some((code) =>

@@ -120,6 +120,7 @@ export class Partition implements HostedGroup, Participant {
           this.keys?.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
+        hasWaitingReaders: () => this.#readers.count + (this.#uncommittedReaders?.count ?? 0) > 0,
         dueMs: () => this.#cleanup.dueMs,
       },
     })

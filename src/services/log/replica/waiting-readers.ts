@@ -15,6 +15,10 @@ export class WaitingReaders {
     this.#end = end
   }
 
+  get count(): number {
+    return this.#waiters.count
+  }
+
   /** Waits up to `waitMs` for a record at `fromOffset`. Fails with 'overloaded' if too many readers are waiting. */
   wait({ fromOffset, waitMs, signal }: ReadBounds, clock: Timers): Promise<void> {
     return this.#waiters.next(fromOffset, waitMs, clock, signal)

@@ -35,6 +35,7 @@ export const CALM = {
     stepCrashRate: 0,
     repeatRate: 0,
     isForgetful: false,
+    unreadAfterAccepts: Infinity,
     clone: undefined,
   },
 } as const satisfies Partial<WorkloadMutant>
