@@ -33,6 +33,11 @@ export class Traffic {
     counts.readBytes += bytes
   }
 
+  /** 0 for a topic beyond `COUNTED_TOPICS_MAX`. */
+  readBytesOf(topic: string): number {
+    return this.#topics.get(topic)?.readBytes ?? 0
+  }
+
   /** Counts a response. `operation` becomes a metric label, so it must be an API operation id or empty, never text from a client. */
   responded(operation: string, status: number): void {
     let counts = this.#requests.get(operation)

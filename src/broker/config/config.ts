@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { parse as parseYaml } from 'yaml'
+import type { BalanceTuning } from '../../services/metadata/placement/topic-loads.ts'
 import type { ZodError } from 'zod'
 import { isJsonObject } from '../../base/json.ts'
 import { parseSize } from '../../base/sizes.ts'
@@ -43,6 +44,7 @@ interface DerivedSettings {
     readonly transactionSweepMs?: number
     /** The time limit of an upload to the archive. */
     readonly archiveUploadMs?: number
+    readonly balance?: BalanceTuning | undefined
   }
 }
 

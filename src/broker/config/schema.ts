@@ -300,7 +300,9 @@ export const SCHEMA = z.strictObject({
   leaderBalance: z
     .enum(['on', 'off'])
     .default('on')
-    .describe('Whether the controller moves leadership back to the preferred leaders.'),
+    .describe(
+      'Whether the controller moves leadership back to the preferred leaders, and gathers light topics.',
+    ),
   replaceAfterMs: z
     .int()
     .min(5_000)

@@ -7,13 +7,18 @@ import type { Node } from '../../replication/node.ts'
 import type { ControllerCalls } from './controller-calls.ts'
 import { NAMED_LEADERS_MAX } from './machine/commands/leader-commands.ts'
 import type { Metadata } from './machine/metadata.ts'
+import type { Gathering } from './placement/gathering.ts'
 import type { NamedLeaders } from './port/named-leaders.ts'
 
 /** Long enough for the election of a controller, and well below the request timeouts of Kafka's clients. */
 const WAIT_MS = 3_000
 
 /** A broker sends one command at a time, for all callers that wait. So it holds at most one entry per partition. */
-export function namedLeaders(node: Node<Metadata>, controller: ControllerCalls): NamedLeaders {
+export function namedLeaders(
+  node: Node<Metadata>,
+  controller: ControllerCalls,
+  gathering: Gathering,
+): NamedLeaders {
   const { metadata, registry, router, clock, self } = node
   const pending = new Map<GroupId, BrokerId>()
   let hasFailed = false
@@ -48,5 +53,10 @@ export function namedLeaders(node: Node<Metadata>, controller: ControllerCalls):
     return name(led)
   }
 
-  return { of: (group) => metadata.namedLeader(group), name, claim }
+  return {
+    of: (group) => metadata.namedLeader(group),
+    name,
+    claim,
+    preferred: gathering.preferredLeader.bind(gathering),
+  }
 }

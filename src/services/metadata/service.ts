@@ -21,6 +21,8 @@ import { OperationReconciler } from './operations/operation-reconciler.ts'
 import { registeredHealth } from './operations/operation-blockers.ts'
 import { Operations } from './operations/operations.ts'
 import type { ReconcilerHost } from './operations/reconciler-host.ts'
+import { Gathering } from './placement/gathering.ts'
+import { BALANCE_TUNING, type BalanceTuning } from './placement/topic-loads.ts'
 import { LeaderBalancer } from './placement/leader-balancer.ts'
 import { LeadershipReports } from './placement/leadership-reports.ts'
 import type { ArchiveAdmin } from './port/archive.ts'
@@ -34,6 +36,7 @@ import type { Metrics } from '../../base/observability/metrics.ts'
 interface Given {
   readonly config: ReconcilerHost['config'] & {
     readonly leaderBalance: 'on' | 'off'
+    readonly overrides?: { readonly balance?: BalanceTuning | undefined }
   }
   readonly requireWritable: () => void
 }
@@ -65,21 +68,17 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     const [admin, inspector] = [new GroupAdmin(node), new Inspector(node)]
     const space = { inspector, reservations: node.reservations }
     const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers), space)
+    const tuning = config.overrides?.balance ?? BALANCE_TUNING
+    const gathering = new Gathering(node, tuning, config.leaderBalance === 'on')
+    const leaderships = new LeadershipReports(node, gathering)
     // Every broker runs these loops, but they act only while it is the controller.
-    const parts = {
-      ...node,
-      config,
-      metadataGroup,
-      admin,
-      inspector,
-      leaderships: new LeadershipReports(node),
-    }
+    const parts = { ...node, config, metadataGroup, admin, inspector }
     const disks = new DiskChecks(node)
     const eraser = new Eraser({ ...parts, log, disks })
     const archives = [claims, new DeletedArchives(node, metadataGroup, archive.target)]
     const [reconciler, balancer] = [
       new OperationReconciler({ ...parts, eraser, archives }),
-      new LeaderBalancer(parts),
+      new LeaderBalancer({ ...parts, leaderships, gathering, periodMs: tuning.periodMs }),
     ]
     const erase: OperationsPort['erase'] = (...asked) =>
       requestErasure({ metadata: node.metadata, controller, operations, log }, ...asked)
@@ -88,11 +87,14 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     return {
       ports: {
         topics: Object.assign(directory, {
-          moveLeader: admin.moveLeader.bind(admin),
+          moveLeader(...move: Parameters<Topics['moveLeader']>) {
+            gathering.noteChoice(...move)
+            return admin.moveLeader(...move)
+          },
           trim,
           resetPartition: partitionReset(node, controller),
         }),
-        namedLeaders: namedLeaders(node, controller),
+        namedLeaders: namedLeaders(node, controller, gathering),
         archive: {
           describe: () => checks.describe(),
           markAgain: (by) => checks.markAgain(by),

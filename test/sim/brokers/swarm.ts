@@ -1,4 +1,5 @@
 import { EXCHANGE_MS } from '../../../src/replication/hosting/consistency-checks.ts'
+import type { BalanceTuning } from '../../../src/services/metadata/placement/topic-loads.ts'
 import type { Random } from '../../support/random.ts'
 import {
   drawDisk,
@@ -19,6 +20,8 @@ export type LostMajority = 'none' | 'empty-before' | 'empty-after' | 'with-old-d
 export interface BrokersSwarm extends SharedSwarm {
   readonly brokerCount: number
   readonly faultPhaseMs: number
+  /** Lets light topics gather and spread out within a run. */
+  readonly balance?: BalanceTuning | undefined
   /** Whether faults start only after the cluster has bootstrapped. */
   readonly isFormedFirst: boolean
   /** Graceful shutdowns, as with SIGTERM. */

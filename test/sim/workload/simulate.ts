@@ -2,6 +2,9 @@ import { crc32 } from 'node:zlib'
 import { Gateway } from '../../../src/api/http/gateway.ts'
 import { KafkaGateway } from '../../../src/api/kafka/gateway.ts'
 import { loadValidator } from '../../../src/api/service/schemas/topic-schema.ts'
+import { GATHER_PERIODS } from '../../../src/services/metadata/placement/gather-plan.ts'
+import { Gathering } from '../../../src/services/metadata/placement/gathering.ts'
+import { BALANCE_TUNING } from '../../../src/services/metadata/placement/topic-loads.ts'
 import { TransactionShard } from '../../../src/services/transactions/coordinator.ts'
 import { isParticipant } from '../../../src/services/transactions/marker-sender.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
@@ -19,7 +22,7 @@ import { changesMembers, drawBrokersSwarm, type BrokersSwarm } from '../brokers/
 import { runBrokers, type NewWorkload } from '../brokers/world.ts'
 import { beginFaults } from '../harness/faults.ts'
 import { Violation } from '../harness/judge.ts'
-import { NO_MUTANT } from '../harness/mutant.ts'
+import { NO_MUTANT, replaced, wrapping } from '../harness/mutant.ts'
 import { PROGRESS_MAX_MS, type RunOptions } from '../harness/runner.ts'
 import { ArchiveOracle } from './archive-oracle.ts'
 import { SimulatedStore } from './archive-store.ts'
@@ -52,15 +55,26 @@ export async function simulate(
   const endings: (() => unknown)[] = []
   let workload: Workload | undefined
   let clone: Clone | undefined
+  let planChangeCount = 0
 
   const newWorkload: NewWorkload = (clients, runner, injected) => {
     const { context } = clients
     const network = new VirtualNetwork(context.queue, random.fork('network'))
     endings.push(
       network.install(),
+      wrapping(Gathering, 'decide', (decide) => (reports, isFit) => {
+        const hasChanged = decide(reports, isFit)
+        if (hasChanged) planChangeCount++
+        return hasChanged
+      })(),
       installInnerFaults(context, aimed, random.fork('inner faults')),
       virtualizeProcess(context.queue, random.fork('process')),
     )
+    if (swarm.balance !== undefined)
+      endings.push(
+        replaced(GATHER_PERIODS, 'light', () => 1),
+        replaced(GATHER_PERIODS, 'stay', () => 3),
+      )
     const store = plan.features.includes('archive')
       ? new SimulatedStore(context, aimed.store, random.fork('store'))
       : undefined
@@ -123,6 +137,7 @@ export async function simulate(
       statistics: {
         records: workload?.recordCount ?? 0,
         'clones noticed': Number(clone?.wasNoticed === true),
+        'topics gathered or spread': planChangeCount,
         'virtual ms': report.statistics['virtual ms'],
       },
     }
@@ -154,7 +169,14 @@ function drawSwarm(random: Random, plan: Plan): BrokersSwarm {
     tightLaneBytes: Infinity,
     clockJumpEveryMs: Infinity,
     clockDrift: 0,
+    balance: plan.partitions > 1 ? drawBalance(random.fork('balance')) : undefined,
   }
+}
+
+/** With these periods, leaders gather under the load. With the lower limit, a burst spreads them again. */
+function drawBalance(random: Random): BrokersSwarm['balance'] {
+  const light = { ...BALANCE_TUNING.light, records: random.pick([10, 100]) }
+  return random.chance(0.6) ? { periodMs: 250, light } : undefined
 }
 
 async function targetOf(clients: Clients, random: Random) {

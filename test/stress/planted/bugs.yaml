@@ -60,6 +60,26 @@ Kept index rows hide a repair:
   from: 'return withRepairs(log, slices)'
   to: 'return isKept ? slices : withRepairs(log, slices)'
   caughtBy: replication/storage/kept-rows
+A heavy topic stays gathered:
+  file: src/services/metadata/placement/gather-plan.ts
+  from: 'load > LOAD.heavy'
+  to: 'false'
+  caughtBy: services/metadata/gather-plan
+A spread topic is gathered again at once:
+  file: src/services/metadata/placement/gather-plan.ts
+  from: 'period - since < GATHER_PERIODS.stay'
+  to: 'false'
+  caughtBy: services/metadata/gather-plan
+One broker gets all gathered topics:
+  file: src/services/metadata/placement/gather-plan.ts
+  from: 'weightAt(each) < weightAt(best)'
+  to: 'false'
+  caughtBy: services/metadata/gather-plan
+Any number of topics are gathered at once:
+  file: src/services/metadata/placement/gather-plan.ts
+  from: 'gathersLeft -= partitionCount'
+  to: ''
+  caughtBy: services/metadata/gather-plan
 Aborted records are shown:
   file: src/services/log/replica/committed-records.ts
   from: 'return !skipsAborted ||'

@@ -41,9 +41,10 @@ const electLeaders = kafkaApi('ElectLeaders', {
     const { caller } = call
     caller.authorize({ rule: 'operate' })
     const isPreferred = electionType === PREFERRED_ELECTION
-    const isNeeded = (topic: Topic, { partition, replicas }: PartitionPlacement): boolean => {
-      const leader = caller.ports.log.leaderOf(topic, partition)
-      return isPreferred ? leader !== replicas[0] : leader === undefined
+    const { log, namedLeaders } = caller.ports
+    const isNeeded = (topic: Topic, placement: PartitionPlacement): boolean => {
+      const leader = log.leaderOf(topic, placement.partition)
+      return isPreferred ? leader !== namedLeaders.preferred(topic, placement) : leader === undefined
     }
     const asked =
       topicPartitions?.flatMap(({ topic, partitions }) =>
@@ -62,7 +63,7 @@ const electLeaders = kafkaApi('ElectLeaders', {
           'ELIGIBLE_LEADERS_NOT_AVAILABLE',
           'Only a majority can elect a leader. If it is lost, see `synod unsafe-recover`.',
         )
-      await admin.moveLeader(topic, placement.partition, placement.replicas[0]!)
+      await admin.moveLeader(topic, placement.partition, namedLeaders.preferred(topic, placement))
     })
     return {
       replicaElectionResults: results.map(([topic, partitions]) => ({

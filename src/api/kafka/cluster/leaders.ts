@@ -18,6 +18,13 @@ export class KafkaLeaders {
     this.#call = call
   }
 
+  /** Kafka's tools take the first replica for the preferred leader, and would report a gathered topic as unbalanced. */
+  replicasOf(topic: Topic, placement: PartitionPlacement): readonly BrokerId[] {
+    const { replicas } = placement
+    const preferred = this.#call.caller.ports.namedLeaders.preferred(topic, placement)
+    return preferred === replicas[0] ? replicas : [preferred, ...replicas.filter((id) => id !== preferred)]
+  }
+
   /** First records a leader for each partition that needs a new one. */
   static async renewed(call: KafkaCall, topics: readonly Topic[]): Promise<KafkaLeaders> {
     const before = new KafkaLeaders(call)

@@ -32,13 +32,13 @@ async function leadersOf(call: KafkaCall, asked: readonly (Topic | TopicEntry | 
 function partitionsOf(leaders: KafkaLeaders, topic: Topic) {
   const { nodes } = leaders
   return topic.partitions.map((placement) => {
-    const { partition, replicas } = placement
+    const replicas = leaders.replicasOf(topic, placement)
     const leader = leaders.of(topic, placement)
     // A broker that is cut off does not know the state of the replicas.
     const isElsewhere = leader.leaderId === nodes.elsewhere?.nodeId
     return {
       errorCode: leader === NO_LEADER ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
-      partitionIndex: partition,
+      partitionIndex: placement.partition,
       ...leader,
       replicaNodes: replicas,
       // Report all live replicas as in sync. Only the leader knows the real set, and asking every leader would be too slow.

@@ -70,6 +70,8 @@ export class Partition implements HostedGroup, Participant {
   readonly bounds: LogBounds
   readonly appends = new RunningAppends()
   keys: PartitionKeys | undefined
+  /** The size of the batches applied since the start. Unlike `replica.logBytes`, it leaves out the copies of compaction. */
+  appendedBytes = 0
   readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** The constructor options that are needed later. Keeping all options would hold the recovered entries and rows in memory. */
@@ -412,6 +414,7 @@ export class Partition implements HostedGroup, Participant {
     if (result.kind === 'marked' && result.baseOffset !== undefined)
       this.#batches.add(entry, result.baseOffset)
     if (result.kind !== 'appended') return this.#cleanup.mayHaveRemoved()
+    this.appendedBytes += entry.body.length
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     this.#batches.add(entry, result.baseOffset)
   }

@@ -1,4 +1,5 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { FirstGroup } from './gather-plan.ts'
 
 /** The most leader transfers in one round; rounds are at least a second apart. */
 export const MOVES_MAX = 10
@@ -13,6 +14,8 @@ export interface NonPreferredLeader {
   readonly to: BrokerId
   /** The topic's `leaderDomains` rank `to` above the present leader. */
   readonly isMisplaced?: true
+  /** The topic is gathered at `to`, or is spreading out again. */
+  readonly isPlanned?: true
 }
 
 export interface LeadershipReport {
@@ -24,6 +27,8 @@ export interface LeadershipReport {
   readonly ledCount: number
   /** A bounded sample of the led partitions whose preferred leader is another broker that is alive and in sync. */
   readonly transferable: readonly NonPreferredLeader[]
+  /** The loads of topics, if the controller has asked for them. */
+  readonly loads?: readonly (readonly [FirstGroup, load: number])[]
 }
 
 export interface Move extends NonPreferredLeader {
@@ -31,27 +36,27 @@ export interface Move extends NonPreferredLeader {
 }
 
 /**
- * Chooses up to `MOVES_MAX` leader transfers. Misplaced leaders move first, whatever the loads. A broker's share is the number of
+ * Chooses up to `MOVES_MAX` leader transfers. Misplaced and planned ones go first, whatever the loads. A broker's share is the number of
  * partitions that prefer it. Brokers that exceed their share by more than a tenth give up leaderships in round-robin order, the largest
  * excess first. Unfit or recently started brokers receive none.
  */
 export function decideMoves(
   reports: ReadonlyMap<BrokerId, LeadershipReport>,
   shares: ReadonlyMap<BrokerId, number>,
+  settledAfterMs = SETTLED_AFTER_MS,
 ): readonly Move[] {
+  const isFit = (broker: BrokerId) => canTake(reports.get(broker), settledAfterMs)
   const givers = [...reports]
     .map(([broker, report]) => ({
       broker,
       excess: report.ledCount - (shares.get(broker) ?? 0),
-      transferable: report.transferable.filter(
-        ({ to, isMisplaced }) => !isMisplaced && canTake(reports.get(to)),
-      ),
+      transferable: report.transferable.filter((each) => !isDue(each) && isFit(each.to)),
     }))
     .filter(({ broker, excess }) => exceedsTolerance(excess, shares.get(broker) ?? 0))
     .sort((a, b) => b.excess - a.excess || a.broker - b.broker)
   const moves: Move[] = [...reports]
     .flatMap(([from, { transferable }]) => transferable.map((candidate) => ({ ...candidate, from })))
-    .filter(({ to, isMisplaced }) => isMisplaced && canTake(reports.get(to)))
+    .filter((each) => isDue(each) && isFit(each.to))
     .slice(0, MOVES_MAX)
   for (let turn = 0; moves.length < MOVES_MAX; turn++) {
     const before = moves.length
@@ -65,10 +70,14 @@ export function decideMoves(
   return moves
 }
 
+function isDue({ isMisplaced, isPlanned }: NonPreferredLeader): boolean {
+  return isMisplaced === true || isPlanned === true
+}
+
 function exceedsTolerance(excess: number, share: number): boolean {
   return excess > 0 && (share + excess) * 100 > share * TOLERATED_PERCENT
 }
 
-function canTake(report: LeadershipReport | undefined): boolean {
-  return report !== undefined && !report.isUnfit && report.upMs >= SETTLED_AFTER_MS
+export function canTake(report: LeadershipReport | undefined, settledAfterMs: number): boolean {
+  return report !== undefined && !report.isUnfit && report.upMs >= settledAfterMs
 }

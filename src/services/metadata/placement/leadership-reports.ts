@@ -2,6 +2,7 @@ import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import type { Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
+import type { Gathering, GatheringState } from './gathering.ts'
 import { LeaderRanks } from './leader-domains.ts'
 import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
 
@@ -9,47 +10,62 @@ import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
 const TRANSFERABLE_MAX = 20
 const TIMEOUT_MS = 2_000
 
+interface Poll {
+  readonly gathering: GatheringState
+  readonly withLoads: boolean
+}
+
 /**
  * Tells the balancer which partitions each broker leads. The balancer asks even in an idle cluster, so a report has a few
- * hundred bytes, however many partitions there are.
+ * hundred bytes, however many idle partitions there are.
  */
 export class LeadershipReports {
   readonly #node: Node
   readonly #startedMs: number
-  readonly #call: Call<undefined, LeadershipReport>
+  readonly #gathering: Gathering
+  readonly #call: Call<Poll, LeadershipReport & Pick<Poll, 'gathering'>>
 
-  constructor(node: Node) {
+  constructor(node: Node, gathering: Gathering) {
+    this.#gathering = gathering
     this.#node = node
     this.#startedMs = node.clock.nowMs()
     this.#call = node.router.calls.define({
       name: 'leaderships',
-      effect: 'read-only',
-      run: () => this.#report(),
+      effect: 'idempotent',
+      run: (poll) => {
+        gathering.merge(poll.gathering)
+        const loads = poll.withLoads ? gathering.measure() : []
+        return { ...this.#report(), loads, gathering: gathering.state(poll.gathering.period) }
+      },
     })
   }
 
   /** The reports of those brokers that respond in time. */
-  of(brokers: readonly BrokerId[]): Promise<Map<BrokerId, LeadershipReport>> {
-    return this.#node.router.calls.askAll(brokers, this.#call, undefined, { timeoutMs: TIMEOUT_MS })
+  async of(brokers: readonly BrokerId[], withLoads: boolean): Promise<Map<BrokerId, LeadershipReport>> {
+    const poll = { gathering: this.#gathering.state(), withLoads }
+    const reports = await this.#node.router.calls.askAll(brokers, this.#call, poll, { timeoutMs: TIMEOUT_MS })
+    for (const { gathering } of reports.values()) this.#gathering.merge(gathering)
+    return reports
   }
 
   #report(): LeadershipReport {
     const { registry, heartbeats, clock } = this.#node
     const misplaced: NonPreferredLeader[] = []
+    const planned: NonPreferredLeader[] = []
     const others: NonPreferredLeader[] = []
     let ledCount = 0
     for (const { replica } of registry.partitions()) {
       if (!replica.isLeader) continue
       ledCount++
       const waiting = this.#waitingLeader(replica)
-      const sample = waiting?.isMisplaced ? misplaced : others
+      const sample = waiting?.isMisplaced ? misplaced : waiting?.isPlanned ? planned : others
       if (waiting !== undefined && sample.length < TRANSFERABLE_MAX) sample.push(waiting)
     }
     return {
       upMs: clock.nowMs() - Math.max(this.#startedMs, heartbeats.diskTroubleAtMs),
       isUnfit: heartbeats.view?.selfDraining === true || heartbeats.view?.selfFull === true,
       ledCount,
-      transferable: [...misplaced, ...others],
+      transferable: [...misplaced, ...planned, ...others],
     }
   }
 
@@ -71,7 +87,9 @@ export class LeadershipReports {
     const ownRank = ranks.of(self)
     const better = ranks.ordered(replicas).find((id) => ranks.of(id) < ownRank && canLead(id))
     if (better !== undefined) return { group, to: better, isMisplaced: true }
-    const to = replicas[0]!
-    return to !== self && ranks.of(to) === ownRank && canLead(to) ? { group, to } : undefined
+    const planned = this.#gathering.plannedLeader(group)
+    const to = planned ?? replicas[0]!
+    if (to === self || ranks.of(to) !== ownRank || !canLead(to)) return undefined
+    return planned === undefined ? { group, to } : { group, to, isPlanned: true }
   }
 }

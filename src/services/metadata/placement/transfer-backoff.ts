@@ -29,7 +29,9 @@ export class TransferBackoff {
   readonly #brokers = new Pauses<BrokerId>()
 
   ordered(moves: readonly Omit<Attempt, 'atMs'>[], nowMs: number): void {
-    this.#attempts = [...this.#attempts, ...moves.map((move) => ({ ...move, atMs: nowMs }))]
+    // A broker has not lost a leadership that the balancer moves on.
+    const earlier = this.#attempts.filter(({ group }) => !moves.some((move) => move.group === group))
+    this.#attempts = [...earlier, ...moves.map((move) => ({ ...move, atMs: nowMs }))]
   }
 
   /** Detects failed transfers from the reports. Returns the brokers whose backoff starts now. */

@@ -1,4 +1,5 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
 
 /** The broker to which Kafka's clients send a partition's requests. It is the partition's leader, or will forward to it. */
 export interface NamedLeader {
@@ -15,4 +16,6 @@ export interface NamedLeaders {
   name(leaders: ReadonlyMap<GroupId, BrokerId>): Promise<void>
   /** Names this broker for each partition that it leads while another broker is named. */
   claim(): Promise<void>
+  /** The broker that should lead: the first replica, or the one at which a light topic is gathered. */
+  preferred(topic: Topic, placement: PartitionPlacement): BrokerId
 }

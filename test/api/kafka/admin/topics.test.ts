@@ -185,6 +185,19 @@ test('leaders return to their preferred brokers', async () => {
   assert.equal(leader(), preferred)
 })
 
+test('the broker at which a topic is gathered is its first replica, and wins a preferred election', async (t) => {
+  const topic = await cluster.topic('gathered')
+  const [first, second, third] = topic.partitions[0]!.replicas
+  t.mock.method(cluster.ports.namedLeaders, 'preferred', () => third!)
+  const { topics } = await client.call('Metadata', { topics: [{ name: 'gathered' }] })
+  assert.deepEqual(topics[0]!.partitions[0]!.replicaNodes, [third, first, second])
+  const topicPartitions = [{ topic: 'gathered', partitions: [0] }]
+  await eventually(async () => {
+    await client.call('ElectLeaders', { electionType: 0, topicPartitions })
+    assert.equal(cluster.ports.log.leaderOf(topic, 0), third)
+  })
+})
+
 test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs', async () => {
   await create({ name: 'sized', assignments: assigned([1], [2], [1]) })
   const body = 'x'.repeat(10_000)

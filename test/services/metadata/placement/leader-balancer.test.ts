@@ -93,10 +93,15 @@ async function balance(
   }
   const metadata = {
     brokers: () => [{ id: giver }, { id: taker }],
-    load: (id: BrokerId) => ({ leaderCount: id === giver ? 0 : shareCount }),
   } as unknown as BalanceOptions['metadata']
   const rounds = new LeaderBalancer({
     metadata,
+    periodMs: 10_000,
+    gathering: {
+      decide: () => false,
+      shares: () => new Map([[taker, shareCount]]),
+      plannedLeader: () => undefined,
+    },
     metadataGroup: { isController: true },
     peers: { isVoting: () => true },
     leaderships: { of: async (brokers) => new Map(brokers.map((broker) => [broker, reportOf(broker)])) },

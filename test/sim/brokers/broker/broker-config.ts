@@ -24,6 +24,7 @@ export function brokerConfig(
     upgrade: { hold: false, delayMs: 600_000 },
     overrides: {
       checkpointEntries: swarm.checkpointEntries,
+      balance: swarm.balance,
       groupIdleMs: 10_000,
       transactionSweepMs: 500,
       archiveUploadMs: ARCHIVE_UPLOAD_MS,

@@ -21,6 +21,7 @@ export const CALM = {
     ...FAST_IO,
     brokerCount: 1,
     joinerCount: 0,
+    balance: undefined,
     isFormedFirst: true,
     absence: 'none',
     dataLoss: 'none',
