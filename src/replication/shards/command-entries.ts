@@ -30,6 +30,10 @@ export function joinEntries(bodies: readonly Uint8Array[]): Buffer {
   return Buffer.concat(bodies.map((body, index) => (index === 0 ? body : body.subarray(HEADER_BYTES))))
 }
 
+export function commandCountOf(body: Uint8Array): number {
+  return asBuffer(body).toString('latin1', HEADER_BYTES).split('\n').length - 1
+}
+
 /**
  * Decodes an entry body, and checks only the kinds of its commands. Throws `IncompatibleVersionError` if this version cannot have written
  * the entry. `subject` names the state machine in that error.

@@ -3,7 +3,7 @@ import type { GroupStart } from '../hosting/group-kind.ts'
 import { MachineGroup } from '../hosting/machine-group.ts'
 import type { Waiting } from '../replica/proposals.ts'
 import { ENTRY_KIND, type StateMachine } from '../replica/state-machine.ts'
-import { joinEntries, stampEntry } from './command-entries.ts'
+import { commandCountOf, joinEntries, stampEntry } from './command-entries.ts'
 import { ShardTime } from './shard-time.ts'
 
 const JOINED_BYTES_MAX = 64 * 1024
@@ -26,7 +26,7 @@ interface WithResults {
 
 /**
  * This broker's replica of a shard: a partition of an internal topic whose machine takes commands and has a time of its own.
- * Each proposal carries one command, and concurrent ones share an entry.
+ * Concurrent proposals share an entry.
  */
 export abstract class CommandShard<
   Machine extends StateMachine<Applied> & { readonly now: number },
@@ -85,7 +85,7 @@ export abstract class CommandShard<
   }
 }
 
-/** Merges proposals into one entry. Each proposal still resolves with only the result of its own command. */
+/** Merges proposals into one entry. Each proposal still resolves with only the results of its own commands. */
 function joined<Applied extends WithResults>(proposals: readonly Waiting<Applied>[]): Waiting<Applied> {
   const first = proposals[0]!
   if (proposals.length === 1) return first
@@ -93,8 +93,12 @@ function joined<Applied extends WithResults>(proposals: readonly Waiting<Applied
     ...first,
     body: joinEntries(proposals.map(({ body }) => body)),
     resolve({ result, slot }) {
-      for (const [index, proposal] of proposals.entries())
-        proposal.resolve({ result: { ...result, results: [result.results[index]] }, slot })
+      let end = 0
+      for (const proposal of proposals) {
+        const from = end
+        end += result.results.length === proposals.length ? 1 : commandCountOf(proposal.body)
+        proposal.resolve({ result: { ...result, results: result.results.slice(from, end) }, slot })
+      }
     },
     reject: (error) => proposals.forEach((proposal) => proposal.reject(error)),
   }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
+import { OUTSTANDING_REQUESTS_MAX } from '../../../../src/replication/transport/limits.ts'
 import { RangeSources } from '../../../../src/services/groups/consumed/range-sources.ts'
 import { WAITING_PER_GROUP_MAX } from '../../../../src/services/groups/coordinator/fetches.ts'
-import { OUTSTANDING_REQUESTS_MAX } from '../../../../src/replication/transport/limits.ts'
+import { encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
-import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
 import { test } from '../../../support/runner/tiers.ts'
+import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
 
 test('fetches at all brokers are served in order, and a record costs one lease command @long', async (t) => {
   const { cluster, startFetch, waiting, produce, coordinator } = await groupScene(t)
@@ -148,4 +149,13 @@ test("the fetch that follows a subscription's delivery asks no leaders, and any 
     assert.equal(valuesOf(await cluster.finish(next, { withinMs: 50 })), 'a')
     assert.equal(asks.callCount() > 0, followUp === undefined)
   }
+})
+
+test('proposals that share an entry get their own results, also if one has two commands', async (t) => {
+  const { cluster, shard } = await groupScene(t)
+  const propose = (length: number) =>
+    shard().propose(encodeCommands(Array.from({ length }, () => ({ kind: 'tick' }))), 1_000)
+  const [two, one] = await cluster.finish(Promise.all([propose(2), propose(1)]))
+  assert.equal(two.slot, one.slot)
+  assert.deepEqual([two.result.results.length, one.result.results.length], [2, 1])
 })
