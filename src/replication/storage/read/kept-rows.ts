@@ -1,3 +1,4 @@
+import { firstIndex } from '../../../base/collections.ts'
 import { firstSlotOf, type GroupLog } from '../index/group-log.ts'
 
 /** So many sequential readers are served at a time. More of them evict each other's rows before any reads ahead. */
@@ -52,7 +53,8 @@ export class KeptRows<Row> {
       if (stretch.log !== log || from < stretch.from || from > stretch.end) continue
       if (stretch.cutLsn !== content.cutLsn || stretch.firstSlot !== content.firstSlot) continue
       isSequential = true
-      const rows = stretch.rows.filter((row) => this.#endOf(row) > from)
+      const first = firstIndex(stretch.rows.length, (at) => this.#endOf(stretch.rows[at]!) > from)
+      const rows = stretch.rows.slice(first, first + slotCount)
       if (rows.length === 0 || !lookup.isEnough(rows)) continue
       this.#keep(stretch)
       return rows
