@@ -35,10 +35,10 @@ export interface KeyValue {
   /** Atomic and in order. With `sync`, the batch is durable when the promise resolves. */
   batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void>
   /**
-   * A synced batch that gets a table of its own, after the reads in progress have ended. No other write may run meanwhile. A database in
-   * memory has no tables, and does not need this.
+   * A synced batch that gets a table of its own, unless a flush takes longer than `flushMsMax`. It reaches no table before the reads in progress
+   * have ended. No other write may run meanwhile. A database in memory has no tables, and does not need this.
    */
-  isolatedBatch?(operations: readonly WriteOperation[]): Promise<void>
+  isolatedBatch?(operations: readonly WriteOperation[], flushMsMax: number): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   /** Returns the values in the order of `keys`. */
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>

@@ -35,6 +35,8 @@ export interface StoreTuning {
   readonly sweepWindowCountMax: number
   /** A range of the journal is compacted only if at least this share of it is garbage, or a quarter of that while space is short. */
   readonly sweepShareMin: number
+  /** How long appends wait for each of the two flushes around a deletion. */
+  readonly flushMsMax: number
   /** The delay from a deletion or trim to the purge that erases its data from the files. Longer if the last purge rewrote much data. */
   readonly purgeDelayMs: number
 }
@@ -56,6 +58,7 @@ export const DEFAULT_STORE_TUNING: StoreTuning = {
   sweepWindowBytes: 16 * 1024 * 1024,
   sweepWindowCountMax: 50_000,
   sweepShareMin: 1 / 2,
+  flushMsMax: 100,
   purgeDelayMs: 30_000,
 }
 

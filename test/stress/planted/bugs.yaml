@@ -102,7 +102,7 @@ Appends share the batch of a deletion:
   caughtBy: replication/storage/journal/
 Deletions share a table with new records:
   file: src/replication/storage/journal/journal-writer.ts
-  from: 'this.#journal.isolatedBatch(operations)'
+  from: 'this.#journal.isolatedBatch(operations, this.#options.tuning.flushMsMax)'
   to: 'this.#journal.batch(operations, { sync: true })'
   caughtBy: replication/storage/gc/purger
 The collector raises the floor only once:

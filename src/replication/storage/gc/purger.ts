@@ -208,7 +208,7 @@ export class Purger {
    * both a row and its deletion. To make LevelDB rewrite such tables, this deletes and compacts a dummy key within their range.
    */
   async #dropOldFiles(): Promise<void> {
-    const { index, reclaimer } = this.#parts
+    const { journal, index, reclaimer } = this.#parts
     const { from: unused } = tagRange(INDEX_TAG.HEAD, INDEX_TAG.HEAD)
     await index.base.outlastReads?.()
     await index.settle()
@@ -217,6 +217,7 @@ export class Purger {
     await reclaimer.compact(index.base, tagRange(INDEX_TAG.MACHINE, INDEX_TAG.MACHINE + 1))
     await index.base.outlastReads?.()
     await reclaimer.compact(index.base, EMPTY_RANGE)
+    await journal.outlastReads?.()
     await reclaimer.finish()
   }
 

@@ -147,7 +147,7 @@ export class JournalWriter {
     const startedAtMs = this.#options.nowMs()
     try {
       if (isIsolated && this.#journal.isolatedBatch !== undefined)
-        await this.#journal.isolatedBatch(operations)
+        await this.#journal.isolatedBatch(operations, this.#options.tuning.flushMsMax)
       else await this.#journal.batch(operations, { sync: true })
       if (this.#failure !== undefined) return
       this.#finish(batch, isIsolated, this.#options.nowMs() - startedAtMs)

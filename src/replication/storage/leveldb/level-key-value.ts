@@ -52,6 +52,7 @@ export class LevelKeyValue implements KeyValue {
   readonly #options: LevelOptions
   readonly #reads = new Set<Promise<unknown>>()
   #hasFailed = false
+  #flushing: Promise<void> | undefined
   #database: Database
 
   private constructor(folder: string, options: LevelOptions, database: Database) {
@@ -87,12 +88,23 @@ export class LevelKeyValue implements KeyValue {
     }
   }
 
-  async isolatedBatch(operations: readonly WriteOperation[]): Promise<void> {
-    await this.compact(EMPTY_RANGE)
+  async isolatedBatch(operations: readonly WriteOperation[], flushMsMax: number): Promise<void> {
+    const isFlushed = await this.#flushWithin(flushMsMax)
     await this.batch(operations, { sync: true })
     // For the snapshot of an earlier read, a compaction would keep each old value beside its replacement, and never merge them later.
     await this.outlastReads()
-    await this.compact(EMPTY_RANGE)
+    // A second flush would block all writes until the first has ended.
+    if (isFlushed) await this.#flushWithin(flushMsMax)
+  }
+
+  /** All databases of a process share one background thread, so a flush can queue behind long compactions. It then continues by itself. */
+  #flushWithin(limitMs: number): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(resolve, limitMs, false)
+      this.#flushing = this.compact(EMPTY_RANGE)
+        .then(() => resolve(true), reject)
+        .finally(() => clearTimeout(timer))
+    })
   }
 
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -141,6 +153,8 @@ export class LevelKeyValue implements KeyValue {
    * write fails after one, so a no-op write reveals them.
    */
   async compact(range: KeyRange): Promise<void> {
+    // Each waiting compaction occupies one of the four threads that appends need too.
+    await this.#flushing
     await this.#database.compactRange(range.from, range.below)
     if (this.#options.isSequential !== true) await this.#database.del(UNUSED_KEY)
   }

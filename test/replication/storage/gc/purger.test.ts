@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test'
 import { groupId } from '../../../../src/base/ids.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { INDEX_TAG, JOURNAL_TAG, recordKey } from '../../../../src/replication/storage/keys.ts'
+import { LevelKeyValue } from '../../../../src/replication/storage/leveldb/level-key-value.ts'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { filesWith, marker } from '../../../support/files-with.ts'
@@ -21,18 +22,19 @@ import {
   rowsWithTag,
   SampleLog,
   startStore,
+  tablesIn,
 } from '../samples.ts'
 import { persistAll, TrimmedLog } from '../trimmed-log.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
 const NEVER_MS = 1e9
 
-async function open(t: TestContext, folder: string, purgeDelayMs = NEVER_MS) {
+async function open(t: TestContext, folder: string, purgeDelayMs = NEVER_MS, flushMsMax = NEVER_MS) {
   const store = await openLevelStore(folder, {
     brokerId: BROKER,
     onFailure: assert.ifError,
     onDamaged: (report) => assert.fail(JSON.stringify(report)),
-    tuning: { purgeDelayMs },
+    tuning: { purgeDelayMs, flushMsMax },
     // The store's own timers would let the process exit during a pause.
     schedule: (run, delayMs) => void (delayMs < NEVER_MS / 2 && setTimeout(run, delayMs)),
   })
@@ -202,6 +204,45 @@ test('a purge of old records rewrites none of the tables before and after them',
     assert.match(files.join(), /^[^,]+\.ldb$/)
     assert.deepEqual(filesWith(folder, text), files)
   }
+})
+
+test('frequent purges beside a trickle of records leave few tables @long', async (t) => {
+  const folder = tempDir(t)
+  const { store } = await open(t, folder)
+  const log = new SampleLog()
+  await persist(store, GROUP, [log.promise(1)])
+  const bodies = Array.from({ length: 40 }, (_, index) => `record ${index}`)
+  for (const body of bodies) {
+    await persist(store, GROUP, log.write(log.lastSlot + 1, [body]))
+    await store.purge()
+  }
+  const { length } = await tablesIn(join(folder, 'journal'))
+  assert.ok(length < 25, `${length} tables`)
+  assert.deepEqual(await bodiesOf(store, 1, 99), bodies)
+})
+
+test('appends go on while the flush before a deletion is stuck, and the purge still removes everything', async (t) => {
+  const [folder, secret] = [tempDir(t), marker()]
+  const { store } = await open(t, folder, NEVER_MS, 1)
+  await scatter(store, secret)
+  await store.deleteGroup(GROUP)
+  const { isolatedBatch, compact } = LevelKeyValue.prototype
+  let round = 0
+  const log = new SampleLog()
+  t.mock.method(
+    LevelKeyValue.prototype,
+    'isolatedBatch',
+    function (this: LevelKeyValue, ...given: Parameters<typeof isolatedBatch>) {
+      this.compact = async () => {
+        this.compact = compact
+        await persist(store, groupId(1), [log.promise(++round)])
+      }
+      return isolatedBatch.apply(this, given)
+    },
+  )
+  await store.purge()
+  assert.ok(round > 0)
+  assert.deepEqual(filesWith(folder, secret), [])
 })
 
 test('the first purge after a start finds records that the index has lost track of', async () => {
