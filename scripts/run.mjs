@@ -133,7 +133,7 @@ const PROGRAMS = {
     scale: ['bench/topics/scale', 'the tables of bench/scale.md'],
     soak: [
       'bench/throughput/soak',
-      'an hour of mixed load: whether rate, p99, memory and descriptors stay flat',
+      'an hour of mixed load with retention: CPU time, p99, disk writes and memory',
     ],
     standby: ['bench/standby/main', 'what frequent backups cost the source, and the time of a promotion'],
     subscribers: [
