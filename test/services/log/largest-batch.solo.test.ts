@@ -29,11 +29,14 @@ test('the largest batch passes the links and journals of real brokers with the l
   assert.equal((await eventually(append, { timeoutMs: 60_000 })).recordCount, RECORDS_PER_APPEND_MAX)
   const fromOffset = RECORDS_PER_APPEND_MAX - 1
   for (const { ports } of brokers) {
-    const { batches } = await ports.log.read({
-      ...readAll(topic),
-      fromOffset,
-      freshness: { consistency: 'local', afterOffset: fromOffset },
-    })
+    const read = () =>
+      ports.log.read({
+        ...readAll(topic),
+        fromOffset,
+        freshness: { consistency: 'local', afterOffset: fromOffset },
+      })
+    // The batch can block the shared thread for long enough to cause an election.
+    const { batches } = await eventually(read, { timeoutMs: 60_000 })
     assert.deepEqual(
       batches.map(({ recordCount, endOffset }) => [recordCount, endOffset]),
       [[144, RECORDS_PER_APPEND_MAX]],

@@ -129,7 +129,7 @@ test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t
   for (let index = 0; index < 4; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   await rawSubscriber(t, server, '?from=earliest')
   // The broker must have written everything, because a later write would count as progress.
-  await eventually(() => assert.deepEqual([log.waitingCount, server.waitingBytes()], [1, 0]))
+  await eventually(() => assert.deepEqual([log.reads.at(-1)?.fromOffset, server.waitingBytes()], [4, 0]))
   await turns(20)
   await timers.advance(100_000)
   assert.equal(server.subscribers.count, 1)
