@@ -29,7 +29,7 @@ export interface System {
   readonly library?: (work: Work) => Promise<LoadResult>
   /** Like `library`, but each call lasts until a worker of a queue has acknowledged its record. */
   readonly jobs?: (work: Work) => Promise<LoadResult>
-  /** The system is no log, so it takes no other workload. */
+  /** The system is only a job queue, so the benchmark skips it in other workloads. */
   readonly hasOnlyJobs?: boolean
   /** Sends single records at a fixed rate per second. `inFlight` is only a limit. */
   readonly atRate?: (work: Work, perSecond: number) => Promise<LoadResult>
