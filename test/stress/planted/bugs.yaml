@@ -105,6 +105,11 @@ Deletions share a table with new records:
   from: 'this.#journal.isolatedBatch(operations, this.#options.tuning.flushMsMax)'
   to: 'this.#journal.batch(operations, { sync: true })'
   caughtBy: replication/storage/gc/purger
+A deletion is not repeated after a late flush:
+  file: src/replication/storage/leveldb/level-key-value.ts
+  from: 'else await this.batch(operations, { sync: true })'
+  to: ''
+  caughtBy: replication/storage/gc/purger
 The collector raises the floor only once:
   file: src/replication/storage/gc/collector.ts
   from: 'if (toLsn > this.#floor.lsn)'

@@ -51,8 +51,9 @@ export class Purger {
   readonly #turns = new SerialQueue()
   /** The times of the oldest deletion and trim that no purge has started to handle. */
   readonly #noticedAtMs = new Map<Cause, number>()
-  /** The causes that have a timer or a running purge. */
-  readonly #scheduled = new Set<Cause>()
+  /** When the earliest timer fires. Later ones may be left over, and do no harm. */
+  #timerAtMs = Infinity
+  #isRunning = false
   #lastRewrite = { atMs: 0, bytes: 0 }
   #nextRequestMs = 0
 
@@ -63,8 +64,9 @@ export class Purger {
 
   /** Schedules an automatic purge. Call it when a group was deleted or trimmed, and at startup if one may have been. */
   notice(cause: Cause): void {
-    if (!this.#noticedAtMs.has(cause)) this.#noticedAtMs.set(cause, this.#parts.nowMs())
-    if (!this.#scheduled.has(cause)) this.#startWhenDue(cause)
+    if (this.#noticedAtMs.has(cause)) return
+    this.#noticedAtMs.set(cause, this.#parts.nowMs())
+    this.#startWhenDue()
   }
 
   /** Resolves when no file holds the entries that were deleted, trimmed or replaced before the call. Concurrent calls share the work. */
@@ -84,22 +86,35 @@ export class Purger {
     await this.#turns.run(async () => {})
   }
 
-  #startWhenDue(cause: Cause): void {
-    const waitMs = this.#waitMs(cause)
-    if (waitMs === Infinity || this.#parts.reclaimer.isStopped) return void this.#scheduled.delete(cause)
-    this.#scheduled.add(cause)
-    const again = () => this.#startWhenDue(cause)
-    // Another purge may have done the work before this one has its turn.
-    const runIfDue = async () => (this.#waitMs(cause) > 0 ? undefined : this.#run(false))
-    if (waitMs > 0) this.#parts.schedule(again, Math.ceil(waitMs))
-    else void this.#inTurn(runIfDue).then(again, again)
+  #startWhenDue(): void {
+    const { nowMs, schedule, reclaimer } = this.#parts
+    const dueAtMs = this.#dueAtMs()
+    if (dueAtMs >= this.#timerAtMs || this.#isRunning || reclaimer.isStopped) return
+    const waitMs = Math.ceil(dueAtMs - nowMs())
+    if (waitMs > 0) {
+      this.#timerAtMs = dueAtMs
+      schedule(() => {
+        if (this.#timerAtMs === dueAtMs) this.#timerAtMs = Infinity
+        this.#startWhenDue()
+      }, waitMs)
+      return
+    }
+    this.#isRunning = true
+    const again = (): void => {
+      this.#isRunning = false
+      this.#startWhenDue()
+    }
+    // A requested purge may have done the work before this one has its turn.
+    this.#inTurn(async () => (this.#dueAtMs() > nowMs() ? undefined : this.#run(false))).then(again, again)
   }
 
-  #waitMs(cause: Cause): number {
+  /** Infinity if there is nothing to purge. */
+  #dueAtMs(): number {
     const { atMs, bytes } = this.#lastRewrite
-    const restedAtMs = atMs + Math.min(bytes / BYTES_PER_MS[cause], REST_MS_MAX)
-    const dueAtMs = (this.#noticedAtMs.get(cause) ?? Infinity) + this.#parts.delayMs
-    return Math.max(dueAtMs, restedAtMs) - this.#parts.nowMs()
+    const times = Array.from(this.#noticedAtMs, ([cause, noticedAtMs]) =>
+      Math.max(noticedAtMs + this.#parts.delayMs, atMs + Math.min(bytes / BYTES_PER_MS[cause], REST_MS_MAX)),
+    )
+    return Math.min(...times)
   }
 
   async #inTurn(run: () => Promise<void>): Promise<void> {

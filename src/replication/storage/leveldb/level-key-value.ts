@@ -93,8 +93,9 @@ export class LevelKeyValue implements KeyValue {
     await this.batch(operations, { sync: true })
     // For the snapshot of an earlier read, a compaction would keep each old value beside its replacement, and never merge them later.
     await this.outlastReads()
-    // A second flush would block all writes until the first has ended.
     if (isFlushed) await this.#flushWithin(flushMsMax)
+    // The late flush may have taken the batch along during those reads. Another flush would block all writes until that one has ended.
+    else await this.batch(operations, { sync: true })
   }
 
   /** All databases of a process share one background thread, so a flush can queue behind long compactions. It then continues by itself. */

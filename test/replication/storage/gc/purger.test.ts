@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { Level } from 'level'
 import { groupId } from '../../../../src/base/ids.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { INDEX_TAG, JOURNAL_TAG, recordKey } from '../../../../src/replication/storage/keys.ts'
@@ -242,6 +243,40 @@ test('appends go on while the flush before a deletion is stuck, and the purge st
   )
   await store.purge()
   assert.ok(round > 0)
+  assert.deepEqual(filesWith(folder, secret), [])
+})
+
+test('a deleted value leaves the files although a late flush has compacted it during an older read', async (t) => {
+  const [folder, secret] = [tempDir(t), marker()]
+  const sizes = { writeBufferBytes: 2 ** 20, cacheBytes: 2 ** 20 }
+  const journal = await LevelKeyValue.open(folder, {
+    ...sizes,
+    mayCreate: true,
+    isSequential: true,
+    damaged: Error,
+  })
+  t.after(() => journal.close())
+  const key = recordKey(1)
+  const range = { from: key, below: recordKey(2) }
+  await journal.batch([{ type: 'put', key, value: Buffer.from(secret) }], { sync: true })
+  await journal.compact(range)
+  let compacted: Promise<void>
+  // This read keeps its snapshot until LevelDB has compacted the deletion.
+  async function slowRead(
+    this: Level & { compactRange(from: Uint8Array, below: Uint8Array): Promise<void> },
+  ) {
+    const snapshot = this.iterator()
+    compacted = eventually(async () => assert.equal(await journal.get(key), undefined)).then(() =>
+      this.compactRange(range.from, range.below),
+    )
+    await compacted
+    await snapshot.close()
+    return []
+  }
+  t.mock.method(Level.prototype, 'getMany', slowRead, { times: 1 })
+  t.mock.method(journal, 'compact', () => compacted, { times: 1 })
+  await Promise.all([journal.getMany([key]), journal.isolatedBatch([{ type: 'del', key }], 1)])
+  await journal.compact(range)
   assert.deepEqual(filesWith(folder, secret), [])
 })
 
