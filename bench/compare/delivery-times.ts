@@ -15,9 +15,10 @@ const SILENCE_MS_MAX = 10_000
 export async function deliveryTimes(
   topicUrl: string,
   { bytes, seconds }: Pick<Work, 'bytes' | 'seconds'>,
+  subscribedUrl = topicUrl,
 ): Promise<LoadResult> {
   let arrived = (): void => undefined
-  const subscriber = new FrameSocket(`${topicUrl}/subscribe?values=only&from=latest`, undefined, () =>
+  const subscriber = new FrameSocket(`${subscribedUrl}/subscribe?values=only&from=latest`, undefined, () =>
     arrived(),
   )
   await subscriber.opened

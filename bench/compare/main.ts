@@ -163,7 +163,7 @@ function canTake(system: System, { reading, via }: Workload): boolean {
   if (via === 'jobs') return system.jobs !== undefined
   if (system.hasOnlyJobs === true) return false
   if (reading === undefined) return via !== 'library' || system.library !== undefined
-  return reading === 'times' ? system.deliver !== undefined : system.follow !== undefined
+  return system[typeof reading === 'string' ? reading : 'follow'] !== undefined
 }
 
 function loadOf(system: System, { via }: Workload): System['load'] {
@@ -190,14 +190,14 @@ async function take(
   workload: Workload,
   work: Work,
 ): Promise<{ readonly load: LoadResult; readonly records: number; readonly seconds: number }> {
-  const { deliver, follow } = system
+  const { follow } = system
   const { reading } = workload
   const load = loadOf(system, workload)
   if (typeof reading === 'object' && follow !== undefined) {
     const { deliveries, ...delivered } = await deliverTo(reading, { load, follow }, work)
     return { ...delivered, records: deliveries }
   }
-  const result = await (reading === 'times' && deliver !== undefined ? deliver(work) : load(work))
+  const result = await (typeof reading === 'string' ? system[reading]!(work) : load(work))
   return { load: result, records: result.ok * work.records, seconds: result.seconds }
 }
 

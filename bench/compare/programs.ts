@@ -24,6 +24,10 @@ export function programOf(name: string): string | undefined {
 /** Loads a package that bench/peers/install.sh installs. */
 export const requirePeer: (name: string) => unknown = createRequire(join(CACHE, 'package.json'))
 
+export function hasPeer(name: string): boolean {
+  return existsSync(join(CACHE, 'node_modules', name))
+}
+
 export const POST_LUA = join(PEERS, 'post.lua')
 
 const running = new Set<ChildProcess>()

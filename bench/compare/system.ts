@@ -35,6 +35,7 @@ export interface System {
   readonly atRate?: (work: Work, perSecond: number) => Promise<LoadResult>
   /** Sends one record at a time and measures until it arrives at a subscriber. */
   readonly deliver?: (work: Work) => Promise<LoadResult>
+  readonly deliverAtFollower?: (work: Work) => Promise<LoadResult>
   /** Starts subscribers at the tail. */
   readonly follow?: (reading: Reading) => Promise<Followers>
   stop(): Promise<void>

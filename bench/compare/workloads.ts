@@ -8,8 +8,11 @@ export interface Workload {
   readonly partitions?: readonly number[]
   /** Compare Synod with itself on a topic that has a schema for the records. */
   readonly hasSchema?: boolean
-  /** Measure deliveries instead of responses: their latency ('times'), or the throughput to many subscribers. */
-  readonly reading?: 'times' | { readonly subscribers: number; readonly isBinary: boolean }
+  /** Measure deliveries instead of responses: their latency, by this method of the system, or the throughput to many subscribers. */
+  readonly reading?:
+    | 'deliver'
+    | 'deliverAtFollower'
+    | { readonly subscribers: number; readonly isBinary: boolean }
   /** Produce over one session of Synod, or through each system's JavaScript client, instead of with the load generators. 'jobs' adds a worker. */
   readonly via?: 'session' | 'library' | 'jobs'
 }
@@ -72,7 +75,13 @@ export const WORKLOADS: readonly Workload[] = [
     name: 'W5',
     question: 'Records of 1 KiB, one after the other, from produce to arrival at a subscriber',
     work: { inFlight: 1, records: 1, bytes: KIB },
-    reading: 'times',
+    reading: 'deliver',
+  },
+  {
+    name: 'W5-follower',
+    question: 'W5 with the subscriber at a follower',
+    work: { inFlight: 1, records: 1, bytes: KIB },
+    reading: 'deliverAtFollower',
   },
   {
     name: 'W6',

@@ -9,9 +9,9 @@ import { folderUntilExit, saveResult } from '../support/run.ts'
 /**
  * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes
  * `bench/results/leader.cpuprofile` for the browser's developer tools or https://www.speedscope.app.
- * `npm run bench -- profile [--seconds 5 --records 1 --in-flight 64 --partitions 1]`
+ * `npm run bench -- profile [--seconds 5 --records 1 --in-flight 64 --partitions 1 --warm-up 3 --jobs]`
+ * With `--jobs`, the load is that of a queue, and the profile is that of the busiest broker.
  */
-const WARM_UP_SECONDS = 3
 const SAMPLE_US = 500
 const SHOWN_MAX = 30
 
@@ -28,27 +28,29 @@ interface CallFrame {
 }
 
 async function main(): Promise<void> {
-  const {
-    seconds,
-    records,
-    'in-flight': inFlight,
-    partitions,
-  } = benchOptions({ seconds: 5, records: 1, 'in-flight': 64, partitions: 1 }).counts
+  const { counts, switches } = benchOptions(
+    { seconds: 5, records: 1, 'in-flight': 64, partitions: 1, 'warm-up': 3 },
+    ['jobs'],
+  )
+  const { seconds, records, 'in-flight': inFlight, partitions } = counts
   const folder = folderUntilExit()
   Inspector.allow(folder)
   const synod = await startSynod(folder, new Bodies(folder), MAIN_IN_MODULES)
   try {
     const topic = await synod.on(partitions)
-    const work = { inFlight, records, bytes: 1024 }
+    const load = (forSeconds: number) => {
+      const work = { inFlight, records, bytes: 1024, seconds: forSeconds }
+      return switches.jobs ? synod.jobs!(work) : topic.load(work)
+    }
     const before = synod.pids.map((pid) => cpuSeconds([pid]))
-    await topic.load({ ...work, seconds: WARM_UP_SECONDS })
+    await load(counts['warm-up'])
     const used = synod.pids.map((pid, index) => cpuSeconds([pid]) - before[index]!)
     const leader = synod.pids[used.indexOf(Math.max(...used))]!
     const inspector = await Inspector.open(folder, leader)
     await inspector.ask('Profiler.enable')
     await inspector.ask('Profiler.setSamplingInterval', { interval: SAMPLE_US })
     await inspector.ask('Profiler.start')
-    const { ok } = await topic.load({ ...work, seconds })
+    const { ok } = await load(seconds)
     const { profile } = (await inspector.ask('Profiler.stop')) as { profile: Profile }
     inspector.close()
     await saveResult('leader.cpuprofile', profile)

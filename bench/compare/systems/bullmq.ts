@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { CONCURRENCY, runJobs, type Job, type JobHandler, type JobQueue } from '../jobs.ts'
-import { listens, programOf, requirePeer, serve } from '../programs.ts'
+import { hasPeer, listens, programOf, requirePeer, serve } from '../programs.ts'
 import type { System, Work } from '../system.ts'
 
 const HOST = '127.0.0.1'
@@ -27,7 +27,7 @@ interface Library {
 /** BullMQ on a single Redis, which syncs before each reply. Unlike the other systems, it does not survive the loss of a disk. */
 export async function startBullMq(folder: string): Promise<System | undefined> {
   const server = programOf('redis-server')
-  if (server === undefined) return undefined
+  if (server === undefined || !hasPeer('bullmq')) return undefined
   const [port] = (await freePorts(1, HOST, new Set())) as [number]
   const dir = join(folder, 'redis')
   await mkdir(dir)

@@ -51,6 +51,14 @@ export async function startSynod(
         return runLoad({ url: `${await url()}/records`, 'in-flight': inFlight, seconds, file, rate })
       },
       deliver: async (work) => deliveryTimes(await url(), work),
+      async deliverAtFollower(work) {
+        const { href, origin, pathname } = new URL(await url())
+        return deliveryTimes(
+          href,
+          work,
+          cluster.brokers().find((each) => each.url !== origin)!.url + pathname,
+        )
+      },
       session: async (work) => sessionLoad(await url(), work),
       follow: async (reading) =>
         startFollowers(process.execPath, [FOLLOWER, ...followed(await url(), reading)]),
@@ -66,7 +74,7 @@ export async function startSynod(
 
 /** Opens a new queue at the leader of its topic, with the client library of the checkout that `main` belongs to. */
 async function openQueue(cluster: DevCluster, main: string, handle: JobHandler): Promise<JobQueue> {
-  const libraryUrl = new URL('../clients/typescript/src/client.js', pathToFileURL(main)).href
+  const libraryUrl = pathToFileURL(main.replace(/(.*\bdist)\b.*/, '$1/clients/typescript/src/client.js')).href
   const library = (await import(libraryUrl)) as { createSynodClient: typeof createSynodClient }
   await call(cluster.brokers()[0]!.url, '/v1/topics/jobs', json('PUT', { partitions: 1 }))
   const leader = await busiestLeader(cluster.brokers()[0]!.url, 'jobs')
