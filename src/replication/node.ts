@@ -151,6 +151,7 @@ export function buildNode<Meta extends Placements>(
     snapshots: new Snapshots(store, loop),
     checksum: fastCrc32,
     bootNumber: 1 + Math.floor(clock.random() * (2 ** 31 - 1)),
+    suspectMs,
     queued: { bytes: 0, bytesMax: config.memory.appendQueueBytesMax },
     stages,
     tracer: new Tracer(brokerId, () => clock.nowMs()),

@@ -8,8 +8,8 @@ import type { ReplicaHost, ReplicaOptions } from './replica-host.ts'
  * trip, which is little next to the rounds in between. The simulator lowers the number.
  */
 export const UNREAD = { afterAccepts: 128 }
-/** A reader waits until this long after the last Accept. That covers the election after a crash, but not a lost majority. */
-const WAIT_MS_MAX = 1_000
+/** A reader waits until a silent leader is suspected, and this much longer for the election. */
+const ELECTION_MS = 1_000
 
 /** Tells the leader whether this follower has readers, and lets the first one catch up (DESIGN.md#followers-without-readers). */
 export class Readership {
@@ -64,7 +64,7 @@ export class Readership {
     this.#host.send(this.#leader!, this.#group, last)
     const { clock } = this.#host.loop
     const { commit, lastSlot } = this.#paxos
-    const waitMs = this.acceptAtMs + WAIT_MS_MAX - clock.nowMs()
+    const waitMs = this.acceptAtMs + this.#host.suspectMs + ELECTION_MS - clock.nowMs()
     if (commit === lastSlot || waitMs <= 0) return
     this.catchUp?.end()
     let resolve: () => void

@@ -23,6 +23,8 @@ export interface ReplicaHost {
   readonly snapshots: Snapshots
   readonly checksum: Checksum
   readonly bootNumber: number
+  /** How long the failure detector waits for a silent broker. */
+  readonly suspectMs: number
   readonly queued: QueuedBytes
   readonly stages: Pick<Stages, 'queue' | 'replication' | 'apply'>
   /** Without a tracer, the replicas keep no trace. */

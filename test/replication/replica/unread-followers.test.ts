@@ -94,18 +94,19 @@ test('a follower hears of each commit at once while a reader waits there', async
   assert.equal(endAt(other), endAt(leader) - 1)
 })
 
-test('a reader gets the record whose Learn was lost with its leader', async (t) => {
-  const { cluster, topic, leader, follower, leaveBehind } = await start(t)
-  const end = await leaveBehind()
-  await cluster.kill(leader)
-  assert.equal((await cluster.finish(cluster.read(follower, topic))).length, end)
-})
+for (const fault of ['kill', 'isolate'] as const)
+  test(`a reader gets the record whose Learn was lost with its leader: ${fault}`, async (t) => {
+    const { cluster, topic, leader, follower, leaveBehind } = await start(t)
+    const end = await leaveBehind()
+    await cluster[fault](leader)
+    assert.equal((await cluster.finish(cluster.read(follower, topic))).length, end)
+  })
 
 test('a follower that is cut off before a held Learn still serves what it knows', async (t) => {
   const { cluster, topic, follower, leaveBehind } = await start(t)
   const end = await leaveBehind()
   cluster.isolate(follower)
-  assert.equal((await cluster.finish(cluster.read(follower, topic), { withinMs: 1_000 })).length, end - 1)
+  assert.equal((await cluster.finish(cluster.read(follower, topic), { withinMs: 2_000 })).length, end - 1)
 })
 
 test('a leader sends a held Learn before it hands over', async (t) => {
