@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { groupBy } from '../../../base/collections.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Fetched, GroupRef, Settled, Settlement } from '../../../services/groups/port/groups.ts'
-import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
+import { DEFERRED_MS_MAX, GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
 import { creditBytesOf, type Credit } from '../read/credit.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
@@ -22,6 +22,10 @@ import {
 
 /** How long one fetch waits for records. This pending fetch is the only cost of an idle worker. */
 const WAIT_MS = 20_000
+/** After an ack has waited in vain, this many do not wait. Jobs are rare then, or the client adds the next one only after `acked`. */
+const PROMPT_ACKS = 32
+/** A timer can fire slightly early. */
+const IN_VAIN_MS = DEFERRED_MS_MAX - 2
 const FETCH_BYTES_MAX = 256 * 1024
 /** The most unacknowledged records per subscription. This bounds memory, and leaves half of the group's default `maxOpen` to others. */
 const HELD_RECORDS_MAX = 5_000
@@ -39,6 +43,7 @@ export class QueueConsumer implements ModeConsumer {
   #followUp: { readonly id: string; isSent: boolean } | undefined
   /** Whether the client awaits `acked` before it grants credit. Once true it stays so, because each wrong guess would stall the client. */
   #awaitsAcks: boolean | undefined
+  #promptAcksLeft = 0
   /** The latest delivery of a record that is suspected of crashing its workers. */
   #isolated: string | undefined
   #extendingAll: Promise<Acked> | undefined
@@ -212,11 +217,15 @@ export class QueueConsumer implements ModeConsumer {
     const worker = this.#worker
     const next = this.#held.recordCount === 0 && worker.isOpen ? this.#followUp : undefined
     const wasSent = next?.isSent === true
-    const idleUntil = wasSent || this.#awaitsAcks === false ? next?.id : undefined
+    const mayWait = this.#promptAcksLeft-- <= 0 && (wasSent || this.#awaitsAcks === false)
+    const idleUntil = mayWait ? next?.id : undefined
+    const sentAtMs = this.#timers.nowMs()
     const settled = await worker.retry(() =>
       worker.caller.ports.groups.settle(this.#group, { ...settlement, idleUntil }),
     )
     if (next !== undefined && !wasSent) this.#awaitsAcks ||= !next.isSent
+    if (mayWait && wasSent && this.#timers.nowMs() - sentAtMs >= IN_VAIN_MS)
+      this.#promptAcksLeft = PROMPT_ACKS
     return settled
   }
 

@@ -7,6 +7,7 @@ import { sleep, type Clock, type Timer } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Owners } from '../../access/owner.ts'
+import { DEFERRED_MS_MAX } from '../port/settings.ts'
 import type { FailedReadsOf } from '../../log/archive/failed-reads.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { RecordTime } from '../../log/retention/checkpoint-ages.ts'
@@ -22,8 +23,6 @@ import type { Alarm, ShardTime } from '../../../replication/shards/shard-time.ts
 import type { Shard } from './shard.ts'
 
 export const COMMAND_TIMEOUT_MS = 5_000
-/** The longest time that a command waits to share the entry of the next one. */
-export const DEFERRED_MS_MAX = 25
 const GROWTH_MS = 2_000
 const POLL_MS = { min: 1, max: 50 }
 

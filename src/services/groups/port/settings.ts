@@ -179,3 +179,6 @@ export const GROUP_LIMITS = {
   reasonBytes: 200,
   memberBytes: 64,
 } as const
+
+/** The longest time that an ack waits to share the log entry of the next command. */
+export const DEFERRED_MS_MAX = 25

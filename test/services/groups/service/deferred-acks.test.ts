@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { DEFERRED_MS_MAX } from '../../../../src/services/groups/coordinator/leadership.ts'
+import { DEFERRED_MS_MAX } from '../../../../src/services/groups/port/settings.ts'
 import type { Settlement } from '../../../../src/services/groups/port/groups.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { all, groupScene, valuesOf } from './scene.ts'

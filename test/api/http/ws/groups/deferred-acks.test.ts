@@ -17,13 +17,23 @@ async function worker(t: TestContext, { records, credit }: { records: number; cr
     return settle(ref, settlement)
   }
   const scene = await GroupScene.create(publicUrl, { mode: 'queue', records }, t)
-  return { client: await scene.join({ credit }), acks }
+  return { scene, client: await scene.join({ credit }), acks }
 }
 
 test('with credit left, only the ack of the last record waits @long', async (t) => {
   const { client, acks } = await worker(t, { records: 2, credit: 10 })
   for (const { id } of await client.received(2)) await client.ack({ done: [id] })
   assert.deepEqual(acks.mayWait, [false, true])
+})
+
+test('acks stop waiting if the next job comes only after `acked` @long', async (t) => {
+  const { scene, client, acks } = await worker(t, { records: 1, credit: 10 })
+  for (const offset of [0, 1, 2]) {
+    await client.received(offset + 1)
+    await client.ack({ done: [`0@${offset}`] })
+    await scene.produce(1)
+  }
+  assert.deepEqual(acks.mayWait, [true, false, false])
 })
 
 test('no ack waits if the worker grants credit only after `acked` @long', async (t) => {
