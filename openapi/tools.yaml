@@ -272,6 +272,9 @@ components:
           format: date-time
           description: When the topic was created.
           example: 2026-01-31T12:00:00.000Z
+        commonLeader:
+          type: string
+          description: Present while the load of the topic is so light that this broker should lead all its partitions.
         isClosedForSwitch:
           type: boolean
           description: Present if the topic accepts no records because another cluster is taking over.

@@ -4295,7 +4295,9 @@ type TokenSpec struct {
 
 // Topic defines model for Topic.
 type Topic struct {
-	Config TopicConfig `json:"config"`
+	// CommonLeader Present while the load of the topic is so light that this broker should lead all its partitions.
+	CommonLeader *string     `json:"commonLeader,omitempty"`
+	Config       TopicConfig `json:"config"`
 
 	// CreatedAt When the topic was created.
 	CreatedAt time.Time `json:"createdAt"`

@@ -58,6 +58,7 @@ export interface DirectPorts {
     Topics,
     'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition' | 'role'
   >
+  readonly namedLeaders: Pick<NamedLeaders, 'commonLeader'>
   readonly inventories: Pick<Inventories, 'put'>
   readonly groups: Pick<ConsumerGroups, 'find' | 'delete' | 'removeMember' | 'lagSamples'>
   readonly webhooks: Pick<Webhooks, 'get' | 'test'>

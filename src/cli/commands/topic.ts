@@ -174,6 +174,10 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   output.line(
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', ...sizes], rows),
   )
+  if (topic.commonLeader !== undefined)
+    output.line(
+      `The load is light, so the leaders gather at broker ${topic.commonLeader}. They spread out when it rises.`,
+    )
   for (const [reason, partitions] of byArchiveProblem(topic.partitions))
     output.line(`The archive of ${partitionsText(partitions)} has a problem. ${reason}`)
   if (topic.partitions.some(({ hasGaps }) => hasGaps))

@@ -58,5 +58,6 @@ export function namedLeaders(
     name,
     claim,
     preferred: gathering.preferredLeader.bind(gathering),
+    commonLeader: gathering.commonLeader.bind(gathering),
   }
 }

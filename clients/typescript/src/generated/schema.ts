@@ -3150,6 +3150,8 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt: string;
+            /** @description Present while the load of the topic is so light that this broker should lead all its partitions. */
+            commonLeader?: string;
             /** @description Present if the topic accepts no records because another cluster is taking over. */
             isClosedForSwitch?: boolean;
         };

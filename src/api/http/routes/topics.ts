@@ -154,6 +154,12 @@ const topicSchema = z
     partitions: z.array(partitionSchema),
     config: topicConfigSchema,
     createdAt: time('When the topic was created.'),
+    commonLeader: z
+      .string()
+      .optional()
+      .describe(
+        'Present while the load of the topic is so light that this broker should lead all its partitions.',
+      ),
     isClosedForSwitch: z
       .boolean()
       .optional()
@@ -352,6 +358,7 @@ async function describe({ direct }: RequestContext, topic: Topic): Promise<z.inf
     partitions,
     config,
     createdAt: timeText(createdAtMs),
+    commonLeader: direct.namedLeaders.commonLeader(topic)?.toString(),
     isClosedForSwitch,
   }
 }

@@ -2,6 +2,7 @@ import { sh } from '../../../base/codec/shell-word.ts'
 import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
 import { AdminRequest } from '../../service/administration.ts'
 import { findPartition, visibleTopics } from '../../service/topics.ts'
+import { KafkaLeaders } from '../cluster/leaders.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { eachItem, type ItemResult } from './each-item.ts'
@@ -89,6 +90,7 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
     const asked = topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, replicas }) => ({ name, partition: partitionIndex, replicas })),
     )
+    const leaders = new KafkaLeaders(call)
     const results = await eachPartition(call, asked, async (topic, placement, admin, { replicas }) => {
       if (replicas === null) return cancelMove(placement, admin, call)
       const target = assignedBrokersOf(call, replicas)
@@ -98,7 +100,8 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
           `The partition has ${placement.replicas.length} replicas, and the request forbids changing that.`,
         )
       // Skip an unchanged assignment, because tools resend their whole plan.
-      if (target.join() === (placement.change?.target ?? placement.replicas).join()) return undefined
+      if (target.join() === (placement.change?.target ?? leaders.replicasOf(topic, placement)).join())
+        return undefined
       // Refuse instead of adding a replica. The operator may be emptying the very broker that would get it.
       if (target.length === 2 && grantedReplicas(call, 2) > 2)
         throw new KafkaError(

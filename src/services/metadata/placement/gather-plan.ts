@@ -23,6 +23,8 @@ export type FirstGroup = GroupId
 export interface GatherDecision {
   /** The broker that should lead all partitions. Without one, the topic is spreading out again. */
   readonly leader?: BrokerId
+  /** Why the topic is spreading out, for the log. */
+  readonly reason?: string
   /** The period of that decision. */
   readonly since: number
   /** The last period in which the topic had traffic and `leader` was fit. */
@@ -90,9 +92,12 @@ function reviewed(
   const { leader, since } = planned
   if (leader === undefined) return period - since < GATHER_PERIODS.stay ? planned : undefined
   const usefulAt = load >= LOAD.idle && isFit(leader) ? period : planned.usefulAt
-  const mustSpread =
-    load > LOAD.heavy || !candidates.includes(leader) || period - usefulAt >= GATHER_PERIODS.stay
-  return mustSpread ? { since: period, usefulAt } : { leader, since, usefulAt }
+  const spread = (reason: string) => ({ since: period, usefulAt, reason })
+  if (load > LOAD.heavy) return spread('its load has risen')
+  if (!candidates.includes(leader)) return spread('its placement or settings have changed')
+  if (period - usefulAt >= GATHER_PERIODS.stay)
+    return spread(isFit(leader) ? 'it is idle' : 'its broker is away')
+  return { leader, since, usefulAt }
 }
 
 /** A leader works for each record, and for each round of each partition. */

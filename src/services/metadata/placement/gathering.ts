@@ -49,6 +49,11 @@ export class Gathering {
     return leader !== undefined && replicas.includes(leader) && canGather(topic) ? leader : replicas[0]!
   }
 
+  commonLeader(topic: Topic): BrokerId | undefined {
+    const leader = this.#plan.get(topic.partitions[0]!.group)?.leader
+    return topic.partitions.every((each) => this.preferredLeader(topic, each) === leader) ? leader : undefined
+  }
+
   /** The broker to which the partition must go whatever the shares, because its topic is gathered or is spreading out. */
   plannedLeader(group: GroupId): BrokerId | undefined {
     const placed = this.#node.metadata.partition(group)
@@ -78,8 +83,7 @@ export class Gathering {
   noteChoice(topic: Topic, partition: number, to: BrokerId): void {
     const placement = topic.partitions[partition]
     if (!canGather(topic) || placement?.replicas.includes(to) !== true) return
-    if (to !== this.preferredLeader(topic, placement))
-      this.#addChoices([[placement.group, this.#node.wallMs()]])
+    if (to !== this.commonLeader(topic)) this.#addChoices([[placement.group, this.#node.wallMs()]])
   }
 
   /** The state for a broker that has the plan of `knownPeriod`. */
@@ -133,8 +137,8 @@ export class Gathering {
     this.#plan = nextGatherPlan(before, topics, ++this.#period, isFit)
     const changed = topics.filter(({ key }) => this.#plan.get(key)?.leader !== before.get(key)?.leader)
     for (const { key, name: topic } of changed) {
-      const leader = this.#plan.get(key)?.leader
-      if (leader === undefined) logger.info({ topic }, 'Spreading the leaders of a topic again.')
+      const { leader, reason } = this.#plan.get(key)!
+      if (leader === undefined) logger.info({ topic, reason }, 'Spreading the leaders of a topic again.')
       else logger.info({ topic, leader }, 'Gathering the leaders of a light topic at one broker.')
     }
     return changed.length > 0

@@ -71,7 +71,7 @@ export class LeaderBalancer {
       reports.set(broker, { ...report, transferable })
     }
     for (const broker of this.#backoff.update(reports, clock.nowMs()))
-      logger.info({ broker }, 'Pausing leader transfers to a broker, because most recent ones failed.')
+      logger.info({ to: broker }, 'Pausing leader transfers to a broker, because most recent ones failed.')
     for (const [broker, report] of reports)
       reports.set(broker, this.#backoff.without(report, broker, clock.nowMs()))
     const settledAfterMs = (SETTLED_AFTER_MS * periodMs) / BALANCE_TUNING.periodMs

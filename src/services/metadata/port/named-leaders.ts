@@ -18,4 +18,6 @@ export interface NamedLeaders {
   claim(): Promise<void>
   /** The broker that should lead: the first replica, or the one at which a light topic is gathered. */
   preferred(topic: Topic, placement: PartitionPlacement): BrokerId
+  /** The broker that should lead all partitions, if the topic is gathered. */
+  commonLeader(topic: Topic): BrokerId | undefined
 }

@@ -198,6 +198,17 @@ test('the broker at which a topic is gathered is its first replica, and wins a p
   })
 })
 
+test('a reassignment of a gathered topic counts as unchanged only in the order that Kafka shows', async (t) => {
+  const { replicas: stored } = (await cluster.topic('resent')).partitions[0]!
+  t.mock.method(cluster.ports.namedLeaders, 'preferred', () => stored[2]!)
+  const moves = t.mock.method(cluster.ports.operations, 'moveReplicas').mock
+  for (const [index, replicas] of [[stored[2]!, stored[0]!, stored[1]!], [...stored]].entries()) {
+    const topics = [{ name: 'resent', partitions: [{ partitionIndex: 0, replicas }] }]
+    const { responses } = await client.call('AlterPartitionReassignments', { topics })
+    assert.deepEqual([responses[0]!.partitions[0]!.errorCode, moves.callCount()], [0, index])
+  }
+})
+
 test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs', async () => {
   await create({ name: 'sized', assignments: assigned([1], [2], [1]) })
   const body = 'x'.repeat(10_000)

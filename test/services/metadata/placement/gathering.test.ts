@@ -49,9 +49,11 @@ for (const [figure, batch] of Object.entries({ records: { records: 300 }, bytes:
     const preferredAt = (id: number) =>
       topic.partitions.map((each) => cluster.ports(id).namedLeaders.preferred(topic, each))
     for (const id of cluster.ids) assert.deepEqual(preferredAt(id), together)
+    assert.equal(cluster.ports(1).namedLeaders.commonLeader(topic), together[0])
     await write(3, batch)
     await write(9)
     assert.deepEqual([leaders(), preferredAt(1)], [spread, spread])
+    assert.equal(cluster.ports(1).namedLeaders.commonLeader(topic), undefined)
   })
 
 test('a gathered topic spreads out under heavy reads', async (t) => {
@@ -88,11 +90,22 @@ test('gathering does not undo the choice of an operator', async (t) => {
     if (kind === 'leader') await cluster.finish(cluster.ports(at).topics.moveLeader(topic, partition, first!))
     else
       await cluster.finish(
-        cluster.services(at).operations.moveReplicas(topic, partition, [first!, ...others.reverse()]),
+        cluster.services(at).operations.moveReplicas(topic, partition, [first!, ...others]),
       )
     await write(4)
     assert.deepEqual(leaders(), spread, kind)
   }
+})
+
+test('a topic is not gathered after an operator has chosen the leader that it prefers anyway', async (t) => {
+  const { cluster, write, writeTo } = await gathered(t)
+  const second = await cluster.topic('second', {}, 2)
+  await cluster.finish(cluster.ports(1).topics.moveLeader(second, 0, second.partitions[0]!.replicas[0]!))
+  for (let done = 0; done < 10; done++) {
+    await writeTo(second, ['a', 'b', 'c', 'd'])
+    await write(1)
+  }
+  assert.equal(cluster.ports(1).namedLeaders.commonLeader(second), undefined)
 })
 
 test("Kafka's preferred election leaves a topic gathered", async (t) => {
