@@ -77,6 +77,7 @@ export async function openHost(options: LoneOptions = {}) {
     snapshots: new Snapshots(store, loop),
     checksum: (data: Uint8Array, seed: number) => crc32(data, seed),
     bootNumber: 1,
+    suspectMs: 1_000,
     queued: { bytes: 0, bytesMax: options.bytesMax ?? 1e9 },
     stages: NO_STAGES,
     send: (to: BrokerId, group: GroupId, message: Message) => void sent.push({ to, group, message }),

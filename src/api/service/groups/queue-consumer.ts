@@ -22,10 +22,10 @@ import {
 
 /** How long one fetch waits for records. This pending fetch is the only cost of an idle worker. */
 const WAIT_MS = 20_000
-/** After an ack has waited in vain, this many do not wait. Jobs are rare then, or the client adds the next one only after `acked`. */
+/** After an ack has waited the full time, this many do not wait. Jobs are rare then, or the client adds the next one only after `acked`. */
 const PROMPT_ACKS = 32
 /** A timer can fire slightly early. */
-const IN_VAIN_MS = DEFERRED_MS_MAX - 2
+const FULL_WAIT_MS = DEFERRED_MS_MAX - 2
 const FETCH_BYTES_MAX = 256 * 1024
 /** The most unacknowledged records per subscription. This bounds memory, and leaves half of the group's default `maxOpen` to others. */
 const HELD_RECORDS_MAX = 5_000
@@ -224,7 +224,7 @@ export class QueueConsumer implements ModeConsumer {
       worker.caller.ports.groups.settle(this.#group, { ...settlement, idleUntil }),
     )
     if (next !== undefined && !wasSent) this.#awaitsAcks ||= !next.isSent
-    if (mayWait && wasSent && this.#timers.nowMs() - sentAtMs >= IN_VAIN_MS)
+    if (mayWait && wasSent && this.#timers.nowMs() - sentAtMs >= FULL_WAIT_MS)
       this.#promptAcksLeft = PROMPT_ACKS
     return settled
   }

@@ -76,6 +76,7 @@ export class BrokerProcess {
       snapshots: new Snapshots(store, this.loop, swarm.partBytesMax),
       checksum: crc32,
       bootNumber: owner.machine.incarnation,
+      suspectMs: 1_000,
       queued: { bytes: 0, bytesMax: Infinity },
       stages: NO_STAGES,
       send: (to, group, message) => this.#sendMessage(to, group, message),
