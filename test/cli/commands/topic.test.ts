@@ -30,6 +30,16 @@ test('synod topic', async (t) => {
     assert.equal(await run('topic list --prefix page- --json'), '{"topics":["page-a","page-b","page-c"]}')
   })
 
+  await t.test('explains why one broker leads all partitions of a light topic', async (t) => {
+    const { run, proxy } = await scene(t)
+    await run('topic create light --partitions 2')
+    assert.doesNotMatch(await run('topic show light'), /gather/)
+    // A single broker gathers nothing, so the proxy adds the field.
+    const topic = JSON.parse(await run('topic show light --json')) as object
+    proxy.fault = () => ({ status: 200, body: JSON.stringify({ ...topic, commonLeader: '3' }) })
+    assert.match(await run('topic show light'), /the leaders gather at broker 3\./)
+  })
+
   await t.test('adds partitions', async (t) => {
     const { run } = await scene(t)
     await run('topic create growing --partitions 1')

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { Level } from 'level'
 import { groupId } from '../../../../src/base/ids.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
@@ -10,7 +11,7 @@ import { LevelKeyValue } from '../../../../src/replication/storage/leveldb/level
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { filesWith, marker } from '../../../support/files-with.ts'
-import { memoryDisk, type MemoryDisk } from '../../../support/memory/log-store.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../support/memory/log-store.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import {
   applied,
@@ -24,6 +25,7 @@ import {
   SampleLog,
   startStore,
   tablesIn,
+  TestHost,
 } from '../samples.ts'
 import { persistAll, TrimmedLog } from '../trimmed-log.ts'
 import { test } from '../../../support/runner/tiers.ts'
@@ -175,6 +177,37 @@ for (const [cause, restSeconds] of [
     await at(30 + 60 * restSeconds)
     assert.ok(!(await holds(disk, 'second')))
   })
+
+test('a deletion does not wait for the timer of an earlier trim @long', async () => {
+  const [disk, host] = [memoryDisk(), new TestHost()]
+  const timers = new Set<{ run: () => void; atMs: number }>()
+  const schedule = (run: () => void, delayMs: number) => {
+    // The short pauses within a purge pass at once.
+    timers.add({ run, atMs: delayMs < 10_000 ? 0 : host.nowMs + delayMs })
+  }
+  const store = await openMemoryStore(disk, { ...host.options(), schedule })
+  await store.recover()
+  const at = async (seconds: number) => {
+    host.nowMs = seconds * 1_000
+    for (let step = 0; step < 5; step++, await setImmediate())
+      for (const timer of [...timers].filter(({ atMs }) => atMs <= host.nowMs))
+        if (timers.delete(timer)) timer.run()
+  }
+  const [trimmed, deleted] = [new TrimmedLog(), new SampleLog()]
+  await scatter(store, 'first', GROUP, OTHER, 4 * 1024 * 1024)
+  await persist(store, groupId(1), [trimmed.promise(1), ...trimmed.write(1, ['trimmed'])])
+  await persist(store, groupId(2), [deleted.promise(1), ...deleted.write(1, ['deleted'])])
+  await at(0)
+  await store.deleteGroup(GROUP)
+  await at(30)
+  for (const writes of trimmed.mark(1, 'start')) await persist(store, groupId(1), writes)
+  await at(31)
+  await at(62)
+  assert.ok(await holds(disk, 'trimmed'))
+  await store.deleteGroup(groupId(2))
+  await at(92)
+  assert.ok(!(await holds(disk, 'deleted')))
+})
 
 test('a purge of old records rewrites none of the tables before and after them', async (t) => {
   const folder = tempDir(t)
