@@ -38,7 +38,9 @@ export async function recordSeed(seed: number, mutant?: Mutant): Promise<Recorde
 export async function recordMutant(mutant: Mutant): Promise<RecordedRun> {
   const provokes = async (seed: number): Promise<boolean> => {
     const { violation, recording } = await runSeed(seed, { mutant, isRecorded: true })
-    return violation !== undefined && !recording!.events.some(isFailedAssertion)
+    // A store that refuses to open stops the run, before the trace can show the bug.
+    if (violation === undefined || violation.message.includes('DamagedStoreError')) return false
+    return !recording!.events.some(isFailedAssertion)
   }
   let seed = 1
   while (seed < SEEDS_MAX && !(await provokes(seed))) seed++
