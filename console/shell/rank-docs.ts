@@ -1,11 +1,20 @@
+import MiniSearch from 'minisearch'
+import { stemmer } from 'stemmer'
+import { STOP_WORDS, synonymsIn } from './search-words.ts'
+
 const EXCERPT_BEFORE = 30
 const EXCERPT_LENGTH = 110
-/** Stop words, which the search ignores. People type them in questions, but they say nothing about the subject. */
-const FILLERS = /^(?:a|an|and|are|can|do|does|how|i|in|is|my|of|the|to|what|when|why)$/
+const FIELD_WEIGHTS = { title: 2.5, context: 1.5, text: 1 }
+/** People who ask in their own words want an explanation more often than an operation or an error code. */
+const KIND_WEIGHTS = { Manual: 1, API: 0.75, Error: 0.55 }
+/** What a match counts, beside 1 for a word with the same stem. */
+const WEIGHTS = { exact: 0.25, synonym: 0.7, prefix: 0.5 }
+/** Each further section of a page counts this much of the one before, so that one page cannot fill the list. */
+const REPEAT_WEIGHT = 0.7
 
 /** One place in the documentation that a search can find. /docs/search.json lists them all. */
 export interface SearchEntry {
-  readonly kind: 'Manual' | 'API' | 'Error'
+  readonly kind: keyof typeof KIND_WEIGHTS
   readonly title: string
   /** The operationId. Typing it counts like typing the title. */
   readonly alias?: string
@@ -22,40 +31,81 @@ export interface Ranked {
   readonly excerpt: string
 }
 
-/** The entries that contain every word, best first. A word counts most in a title, and least in the text. */
-export function rankDocs(entries: readonly SearchEntry[], query: string): Ranked[] {
-  const phrase = query.toLowerCase().trim()
-  const words = phrase.split(/[^\p{L}\d]+/u).filter((word) => word !== '')
-  const telling = words.filter((word) => !FILLERS.test(word))
-  // Strip common word endings, so that "producing", "produces" and "produce" all find each other.
-  const patterns = (telling.length > 0 ? telling : words).map(
-    (word) => new RegExp(`(?<![a-z])${word.replace(/(?<=.{4})(?:ing|es|ed|e|s)$|(?<=.{3})s$/, '')}`, 'gi'),
-  )
-  if (patterns.length === 0) return []
-  const scored = entries.flatMap((entry) => {
-    const { title, alias, context, text } = entry
-    if (alias?.toLowerCase() === words.join('')) return [{ entry, score: Infinity }]
-    const scores = patterns.map((pattern) => {
-      const count = (part: string) => part.match(pattern)?.length ?? 0
-      return Math.min(1, count(title)) * 10 + Math.min(1, count(context)) * 4 + Math.log2(1 + count(text))
-    })
-    if (scores.includes(0)) return []
-    const hasPhrase = (part: string) => Number(words.length > 1 && part.toLowerCase().includes(phrase))
-    const bonus = Number(title.toLowerCase() === phrase) * 20 + hasPhrase(title) * 10 + hasPhrase(text) * 4
-    return [{ entry, score: scores.reduce((sum, each) => sum + each, bonus) + weightOf(entry) }]
+/** Ranks the documentation with BM25. An entry need not have every word, because a question has many that its answer lacks. */
+export class DocsIndex {
+  readonly #entries: readonly SearchEntry[]
+  readonly #index = new MiniSearch({
+    fields: Object.keys(FIELD_WEIGHTS),
+    tokenize: wordsOf,
+    processTerm: (word) => [exact(word), stemmer(word)],
+    searchOptions: { boost: FIELD_WEIGHTS, tokenize: (term) => [term], processTerm: (term) => term },
   })
-  return scored
+
+  constructor(entries: readonly SearchEntry[]) {
+    this.#entries = entries
+    this.#index.addAll(entries.map((entry, id) => ({ ...entry, id })))
+  }
+
+  /** The best `limit` entries, best first. */
+  search(query: string, limit: number): Ranked[] {
+    const [words, synonyms] = [[...new Set(wordsOf(query))], wordsOf(synonymsIn(query))]
+    const scores = new Map<SearchEntry, number>()
+    // Each term is searched alone. Given several, MiniSearch multiplies by the number that match, which favours long sections.
+    const add = (term: string, weight: number, prefix = false): boolean => {
+      const found = this.#index.search(term, { prefix })
+      for (const { id, score } of found) {
+        const entry = this.#entries[id as number]!
+        scores.set(entry, (scores.get(entry) ?? 0) + score * weight * KIND_WEIGHTS[entry.kind])
+      }
+      return found.length > 0
+    }
+    for (const word of words) {
+      add(stemmer(word), 1)
+      // The user may still be typing the last word.
+      if (!add(exact(word), WEIGHTS.exact) && word === words.at(-1)) add(exact(word), WEIGHTS.prefix, true)
+    }
+    for (const word of new Set(synonyms)) if (!words.includes(word)) add(stemmer(word), WEIGHTS.synonym)
+    const name = query.trim().toLowerCase()
+    const named = this.#entries.filter(({ title, alias }) =>
+      [title, alias].some((each) => each?.toLowerCase() === name),
+    )
+    // An error code or a whole page comes before a section of the same name.
+    named.sort((a, b) => Number(a.href.includes('#')) - Number(b.href.includes('#')))
+    return [...new Set([...named, ...bestFirst(scores)])]
+      .slice(0, limit)
+      .map((entry) => ({ entry, excerpt: excerptOf(entry.text, [...words, ...synonyms]) }))
+  }
+}
+
+/** The index holds each word twice: as its stem, and as it was written. */
+function exact(word: string): string {
+  return `=${word}`
+}
+
+/** A name such as `maxAttempts` counts as itself and as its parts. */
+function wordsOf(text: string): string[] {
+  return (text.match(/[\p{L}\d]+/gu) ?? [])
+    .flatMap((word) => (/^[a-z]+[A-Z]/.test(word) ? [...word.split(/(?<=[a-z])(?=[A-Z])/), word] : word))
+    .map((word) => word.toLowerCase())
+    .filter((word) => !STOP_WORDS.has(word))
+}
+
+function bestFirst(scores: ReadonlyMap<SearchEntry, number>): SearchEntry[] {
+  const weights = new Map<string, number>()
+  return [...scores]
+    .sort((a, b) => b[1] - a[1])
+    .map(([entry, score]) => {
+      const page = entry.href.split('#')[0]!
+      const weight = weights.get(page) ?? 1
+      weights.set(page, weight * REPEAT_WEIGHT)
+      return { entry, score: score * weight }
+    })
     .sort((a, b) => b.score - a.score)
-    .map(({ entry }) => ({ entry, excerpt: excerptOf(entry.text, patterns[0]!) }))
+    .map(({ entry }) => entry)
 }
 
-/** Among equal matches, a whole page of the manual comes first, an error code last, and a short title before a long one. */
-function weightOf({ kind, href, title }: SearchEntry): number {
-  return (kind === 'Error' ? -4 : kind === 'Manual' && !href.includes('#') ? 6 : 0) - title.length / 20
-}
-
-function excerptOf(text: string, pattern: RegExp): string {
-  const found = text.search(pattern)
+function excerptOf(text: string, words: readonly string[]): string {
+  const found = text.search(new RegExp(`\\b(?:${words.join('|')})`, 'i'))
   const start =
     found < EXCERPT_LENGTH - 2 * EXCERPT_BEFORE ? 0 : text.lastIndexOf(' ', found - EXCERPT_BEFORE) + 1
   const rest = text.slice(start)

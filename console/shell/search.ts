@@ -11,7 +11,7 @@ import {
   topicLink,
   transactionsLink,
 } from '../ui/links.ts'
-import { rankDocs, type SearchEntry } from './rank-docs.ts'
+import type { DocsIndex, SearchEntry } from './rank-docs.ts'
 import { SECTIONS } from './sections.ts'
 
 const PER_KIND_MAX = 6
@@ -73,22 +73,26 @@ const SOURCES: readonly Source[] = [
       })),
 ]
 
-let index: Promise<SearchEntry[]> | undefined
+let index: Promise<DocsIndex> | undefined
+
+async function loadIndex(): Promise<DocsIndex> {
+  const [response, { DocsIndex }] = await Promise.all([
+    fetch(docsLink('search.json')),
+    import('./rank-docs.ts'),
+  ])
+  if (!response.ok) throw new Error(`The search index is not available (${response.status}).`)
+  return new DocsIndex((await response.json()) as SearchEntry[])
+}
 
 /** The index is loaded at the first search, and again if that has failed. */
 async function searchDocs(text: string): Promise<Match[]> {
   if (text === '') return []
-  index ??= fetch(docsLink('search.json')).then((response) =>
-    response.ok ? response.json() : Promise.reject(),
+  const docs = await (index ??= loadIndex()).catch(() => void (index = undefined))
+  return (docs?.search(text, DOCS_MAX) ?? []).map(({ entry: { kind, title, context, href }, excerpt }) =>
+    kind === 'Manual'
+      ? { kind: context, title, href: PREFIX + href, detail: excerpt }
+      : { kind, title, href: PREFIX + href, detail: context },
   )
-  const entries = await index.catch(() => void (index = undefined))
-  return rankDocs(entries ?? [], text)
-    .slice(0, DOCS_MAX)
-    .map(({ entry: { kind, title, context, href }, excerpt }) =>
-      kind === 'Manual'
-        ? { kind: context, title, href: PREFIX + href, detail: excerpt }
-        : { kind, title, href: PREFIX + href, detail: context },
-    )
 }
 
 /** Searches the cluster and the docs. A source that fails, for example for lack of a grant, contributes no matches. */

@@ -1,5 +1,5 @@
 /** Renders all pages of the documentation. console/bundle.mjs runs this in Node, at the root of the repository. */
-import { pageFile, SEARCH_FILE, type Variant } from '../../../src/api/http/docs/served.ts'
+import { MISSING_PAGE, pageFile, SEARCH_FILE, type Variant } from '../../../src/api/http/docs/served.ts'
 import { HTTP_STATUS } from '../../../src/api/http/problem.ts'
 import { ERROR_CODES, ERRORS } from '../../../src/base/error-codes.ts'
 import type { SearchEntry } from '../../shell/rank-docs.ts'
@@ -36,6 +36,19 @@ export async function renderSite(template: Promise<string>): Promise<Map<string,
   return pages
 }
 
+const MISSING: Page = {
+  title: 'No such page',
+  article: html`<h1>No such page</h1>
+    <div class="prose">
+      <p>
+        The manual has no page at this address. Press <kbd>/</kbd> to search it, or begin with
+        <a href="/docs">the list of all pages</a>.
+      </p>
+    </div>`,
+  markdown: '',
+  json: null,
+}
+
 interface Area {
   readonly sidebar: Sidebar
   readonly entries: readonly Entry[]
@@ -52,6 +65,7 @@ function manualArea(pages: readonly ManualPage[]): Area {
       ['/', startPage(chapters, false), 'explicit-topics'],
       ['/docs', homePage(chapters, true)],
       ['/docs', homePage(chapters, false), 'explicit-topics'],
+      [MISSING_PAGE, MISSING],
       ...pages.map((page): Entry => [page.link.href, page]),
     ],
   }

@@ -34,3 +34,6 @@ export function pageFile(type: (typeof PAGE_TYPES)[number], path: string, varian
 }
 
 export const SEARCH_FILE = '/docs/search.json'
+
+/** The page that a browser gets for a wrong address. No route leads to this name. */
+export const MISSING_PAGE = 'missing'

@@ -85,7 +85,7 @@ export function servedOf(context: RequestContext): Served {
  * The relative path from the page at `path` to the broker's root. Pages and their redirects use only relative addresses, so they
  * work below any prefix that a proxy removes, and the broker need not know it.
  */
-function rootFrom(path: string): string {
+export function rootFrom(path: string): string {
   return '../'.repeat(Math.min(DEPTH_MAX, path.split('/').length - 2)) || './'
 }
 

@@ -1,4 +1,5 @@
 /** Serves the documentation, which the build has rendered (console/docs/DESIGN.md). */
+import { basename } from 'node:path/posix'
 import { etag } from 'hono/etag'
 import { parseAccept, type Accept } from 'hono/utils/accept'
 
@@ -7,13 +8,14 @@ import { SynodError } from '../../../base/errors.ts'
 import { hintUrl } from '../../service/caller.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { builtFiles, unzipped } from '../docs/built-files.ts'
-import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
+import { MISSING_PAGE, PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import {
   CONSOLE_PATH,
   escapeHtml,
   pagePolicy,
   pageRoute,
+  rootFrom,
   sendBuiltFile,
   servedOf,
   withRelativeLinks,
@@ -53,11 +55,18 @@ function page(route: string): Endpoint {
     route: { ...pageRoute(route), middleware: etag() },
     handle: (c) => {
       const { path } = c.env
-      if (!builtFiles().has(pageFile('text/html', path))) throw missingPage(path)
-      const type = preferredType(c.req.header('accept'), PAGE_TYPES)
+      const accept = c.req.header('accept')
+      const exists = builtFiles().has(pageFile('text/html', path))
+      if (!exists) {
+        if (accept?.startsWith('text/html') !== true) throw missingPage(path)
+        // People type the path of a page's file, such as /docs/tutorials/groups.md.
+        const meant = `/docs/${basename(path, '.md')}`
+        if (builtFiles().has(pageFile('text/html', meant))) return c.redirect(rootFrom(path) + meant.slice(1))
+      }
+      const type = exists ? preferredType(accept, PAGE_TYPES) : 'text/html'
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
         return c.redirect(`.${CONSOLE_PATH}`)
-      return c.body(textOf(type, path, c.env), 200, {
+      return c.body(textOf(type, exists ? path : MISSING_PAGE, c.env), exists ? 200 : 404, {
         'Content-Type': type === 'application/json' ? type : `${type}; charset=utf-8`,
         'Content-Security-Policy': POLICY,
         'Referrer-Policy': 'no-referrer',

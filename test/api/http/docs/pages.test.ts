@@ -91,6 +91,16 @@ describe('documentation pages', () => {
     assert.ok(Number(head.headers.get('content-length')) > 10_000)
   })
 
+  test('lead a browser from a wrong address to the manual', async (t) => {
+    const { url } = await openGateway(t)
+    const open = (path: string) => fetch(url + path, { headers: { accept: 'text/html,*/*;q=0.8' } })
+    for (const path of ['/docs/tutorials/groups', '/docs/groups.md', '/docs/groups/'])
+      assert.equal((await open(path)).url, `${url}/docs/groups`)
+    const missing = await open('/docs/guides/xylophones')
+    assert.equal(missing.status, 404)
+    assert.match(await missing.text(), /<h1>No such page[^]*href="[./]+docs">the list of all pages/)
+  })
+
   test('start with commands that work against this broker', async (t) => {
     const { url } = await openGateway(t, { autoCreateTopics: false })
     const { host } = new URL(url)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { test } from 'node:test'
 
-import { rankDocs, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
+import { DocsIndex, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
 import { VERSION } from '../../../../src/base/version.ts'
@@ -98,7 +98,8 @@ test('the documentation', async (t) => {
   await t.test('can be searched', async () => {
     const entries = (await (await get('/docs/search.json')).json()) as SearchEntry[]
     for (const { href } of entries) assertExists(href, 'the index')
-    const found = (query: string) => rankDocs(entries, query).map(({ entry }) => entry.href)
+    const index = new DocsIndex(entries)
+    const found = (query: string) => index.search(query, 3).map(({ entry }) => entry.href)
     for (const code of ERROR_CODES) assert.equal(found(code)[0], `/problems/${code}`)
     assert.equal(found('delete a topic')[0], '/docs/api/deleteTopic')
     assert.equal(found('trimPartition')[0], '/docs/api/trimPartition')
