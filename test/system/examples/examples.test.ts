@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Reader } from '../../docs/reader.ts'
-import { followExamples, followKeyExamples, TESTED_LANGUAGES } from './examples.ts'
+import { followExamples, followGuide, followKeyExamples, TESTED_LANGUAGES } from './examples.ts'
 
 // All languages share the cluster, so `bulk` also shows that each client recognizes the load of another one.
 test('the programs of examples/', async (t) => {
@@ -12,6 +12,8 @@ test('the programs of examples/', async (t) => {
   // The ordinary tests run the rest.
   if (!TESTED_LANGUAGES.includes('curl')) return reader.stop()
   await t.test('record keys', () => followKeyExamples(reader))
+  for (const guide of ['docs/guides/bullmq.md', 'docs/guides/nats.md'])
+    await t.test(guide, () => followGuide(reader, guide))
   await t.test('undoing a deletion', () => {
     const code = readFileSync('examples/backup/undo-deletion.sh', 'utf8')
     return reader.follow({

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { exampleFile, type ExampleName } from '../../../console/docs/render/examples.ts'
 import type { Language } from '../../../console/snippets/languages.ts'
 import type { Reader } from '../../docs/reader.ts'
+import { snippetsOf } from '../../docs/snippets.ts'
 
 /** The ordinary tests need only Node and curl. test/clients/main.ts names the languages that it has prepared. */
 export const TESTED_LANGUAGES = (process.env['CLIENT_LANGUAGES'] ?? 'curl,typescript').split(
@@ -41,9 +42,9 @@ export function commandFor(language: Language, file: string): string[] {
 }
 
 /** A script that runs a program of examples/. */
-function scriptOf(language: Language, file: string): string {
+function scriptOf(language: Language, file: string, code = readFileSync(file, 'utf8')): string {
   const command = commandFor(language, 'source').map((word) => `'${word}'`)
-  return `cat > source <<'END'\n${readFileSync(file, 'utf8')}END\nexec sh ${command.join(' ')}`
+  return `cat > source <<'END'\n${code}END\nexec sh ${command.join(' ')}`
 }
 
 /** The examples for record keys exist only in TypeScript. */
@@ -68,4 +69,14 @@ export async function followExamples(reader: Reader, language: Language, earlier
     const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}${FILTERS[name as ExampleName] ?? ''}\n`
     await reader.follow({ language: 'sh', code, line: 1, shown })
   }
+}
+
+/** Runs the JavaScript program with which a guide begins. */
+export function followGuide(reader: Reader, file: string): Promise<void> {
+  const program = snippetsOf(readFileSync(file, 'utf8'), ['js'])[0]!
+  return reader.follow({
+    ...program,
+    language: 'sh',
+    code: `${scriptOf('typescript', file, program.code)}\n`,
+  })
 }
