@@ -1,16 +1,17 @@
 import MiniSearch from 'minisearch'
 import { stemmer } from 'stemmer'
+import { addToSum, groupBy } from '../../src/base/collections.ts'
 import { STOP_WORDS, synonymsIn } from './search-words.ts'
 
 const EXCERPT_BEFORE = 30
 const EXCERPT_LENGTH = 110
-const FIELD_WEIGHTS = { title: 2.5, context: 1.5, text: 1 }
 /** People who ask in their own words want an explanation more often than an operation or an error code. */
 const KIND_WEIGHTS = { Manual: 1, API: 0.75, Error: 0.55 }
-/** What a match counts, beside 1 for a word with the same stem. */
-const WEIGHTS = { exact: 0.25, synonym: 0.7, prefix: 0.5 }
+/** What a match counts, beside 1 for a word with the same stem in the text of a section. `page` is for the other sections of its page. */
+const WEIGHTS = { title: 4, context: 2, exact: 0.1, synonym: 0.7, prefix: 0.5, page: 0.8 }
+const BM25 = { k: 2.5, b: 0.5, d: 0 }
 /** Each further section of a page counts this much of the one before, so that one page cannot fill the list. */
-const REPEAT_WEIGHT = 0.7
+const REPEAT_WEIGHT = 0.55
 
 /** One place in the documentation that a search can find. /docs/search.json lists them all. */
 export interface SearchEntry {
@@ -34,37 +35,28 @@ export interface Ranked {
 /** Ranks the documentation with BM25. An entry need not have every word, because a question has many that its answer lacks. */
 export class DocsIndex {
   readonly #entries: readonly SearchEntry[]
-  readonly #index = new MiniSearch({
-    fields: Object.keys(FIELD_WEIGHTS),
-    tokenize: wordsOf,
-    processTerm: (word) => [exact(word), stemmer(word)],
-    searchOptions: { boost: FIELD_WEIGHTS, tokenize: (term) => [term], processTerm: (term) => term },
-  })
+  readonly #sections = newIndex()
+  readonly #pages = newIndex()
 
   constructor(entries: readonly SearchEntry[]) {
     this.#entries = entries
-    this.#index.addAll(entries.map((entry, id) => ({ ...entry, id })))
+    // Titles are repeated, instead of being a field of their own, in which a common word would count as a rare one.
+    const textOf = ({ title, context, text }: SearchEntry): string =>
+      `${title} `.repeat(WEIGHTS.title) + `${context} `.repeat(WEIGHTS.context) + text
+    this.#sections.addAll(entries.map((entry, id) => ({ id, text: textOf(entry) })))
+    for (const [id, sections] of groupBy(entries, pageOf))
+      this.#pages.add({ id, text: sections.map(textOf).join(' ') })
   }
 
   /** The best `limit` entries, best first. */
   search(query: string, limit: number): Ranked[] {
     const [words, synonyms] = [[...new Set(wordsOf(query))], wordsOf(synonymsIn(query))]
+    const ofPages = scoresIn(this.#pages, words, synonyms)
     const scores = new Map<SearchEntry, number>()
-    // Each term is searched alone. Given several, MiniSearch multiplies by the number that match, which favours long sections.
-    const add = (term: string, weight: number, prefix = false): boolean => {
-      const found = this.#index.search(term, { prefix })
-      for (const { id, score } of found) {
-        const entry = this.#entries[id as number]!
-        scores.set(entry, (scores.get(entry) ?? 0) + score * weight * KIND_WEIGHTS[entry.kind])
-      }
-      return found.length > 0
+    for (const [id, score] of scoresIn(this.#sections, words, synonyms)) {
+      const entry = this.#entries[id as number]!
+      scores.set(entry, (score + WEIGHTS.page * (ofPages.get(pageOf(entry)) ?? 0)) * KIND_WEIGHTS[entry.kind])
     }
-    for (const word of words) {
-      add(stemmer(word), 1)
-      // The user may still be typing the last word.
-      if (!add(exact(word), WEIGHTS.exact) && word === words.at(-1)) add(exact(word), WEIGHTS.prefix, true)
-    }
-    for (const word of new Set(synonyms)) if (!words.includes(word)) add(stemmer(word), WEIGHTS.synonym)
     const name = query.trim().toLowerCase()
     const named = this.#entries.filter(({ title, alias }) =>
       [title, alias].some((each) => each?.toLowerCase() === name),
@@ -75,6 +67,42 @@ export class DocsIndex {
       .slice(0, limit)
       .map((entry) => ({ entry, excerpt: excerptOf(entry.text, [...words, ...synonyms]) }))
   }
+}
+
+function pageOf({ href }: SearchEntry): string {
+  return href.split('#')[0]!
+}
+
+function newIndex(): MiniSearch {
+  const terms = new Map<string, string[]>()
+  return new MiniSearch({
+    fields: ['text'],
+    tokenize: wordsOf,
+    processTerm: (word) => terms.get(word) ?? terms.set(word, [exact(word), stemmer(word)]).get(word),
+    searchOptions: { tokenize: (term) => [term], processTerm: (term) => term },
+  })
+}
+
+/** The scores by id. */
+function scoresIn(
+  index: MiniSearch,
+  words: readonly string[],
+  synonyms: readonly string[],
+): Map<unknown, number> {
+  const scores = new Map<unknown, number>()
+  // Each term is searched alone. Given several, MiniSearch multiplies by the number that match, which favours long sections.
+  const add = (term: string, weight: number, prefix = false): boolean => {
+    const found = index.search(term, { prefix, bm25: BM25 })
+    for (const { id, score } of found) addToSum(scores, id, score * weight)
+    return found.length > 0
+  }
+  for (const word of words) {
+    add(stemmer(word), 1)
+    // The user may still be typing the last word.
+    if (!add(exact(word), WEIGHTS.exact) && word === words.at(-1)) add(exact(word), WEIGHTS.prefix, true)
+  }
+  for (const word of new Set(synonyms)) if (!words.includes(word)) add(stemmer(word), WEIGHTS.synonym)
+  return scores
 }
 
 /** The index holds each word twice: as its stem, and as it was written. */
@@ -95,7 +123,7 @@ function bestFirst(scores: ReadonlyMap<SearchEntry, number>): SearchEntry[] {
   return [...scores]
     .sort((a, b) => b[1] - a[1])
     .map(([entry, score]) => {
-      const page = entry.href.split('#')[0]!
+      const page = pageOf(entry)
       const weight = weights.get(page) ?? 1
       weights.set(page, weight * REPEAT_WEIGHT)
       return { entry, score: score * weight }
