@@ -104,18 +104,11 @@ test('docs/guides/recipes.md', async (t) => {
     second.child.kill('SIGKILL')
   })
 
-  await t.test('an urgent job overtakes the normal ones that have not started', async (t) => {
-    const add = async (topic: string, body: string): Promise<void> =>
-      assert.ok((await fetch(`${topicUrl(topic)}/records?acks=all`, { method: 'POST', body })).ok)
-    for (const body of ['n1', 'n2']) await add('normal', body)
-    await add('urgent', 'u1')
-    const worker = startPython(t, folder, ['jobs.py'])
-    worker.child.stdin.write('\n')
-    await worker.prints(/n1/)
-    await add('urgent', 'u2')
-    worker.child.stdin.write('\n\n')
-    await worker.prints(/n2/)
-    assert.deepEqual(worker.output().match(/\b[nu]\d/g), ['u1', 'n1', 'u2', 'n2'])
+  await t.test('a caller gets the result of its own job, or its error', async (t) => {
+    await startPython(t, folder, ['divider.py']).prints(/ready/)
+    const [result, failure] = await Promise.all(['4', '0'].map((by) => python('divide.py', '6', by).ended))
+    assert.equal(result, '1.5\n')
+    assert.match(failure!, /^The job has failed: ZeroDivisionError/)
   })
 
   await t.test('a job catches up and exits', async () => {

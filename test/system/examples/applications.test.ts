@@ -144,8 +144,7 @@ async function surviveADay(t: TestContext, scene: Scene): Promise<void> {
   let failures = 0
   await context.route('**/token*', (route) => route.fulfill({ status: 500, body: `Failure ${++failures}` }))
   await server.stop()
-  const { items } = (await admin.get('/v1/api-keys')) as { items: { id: string; name: string }[] }
-  await scene.synod('api-key', 'revoke', items.find(({ name }) => name === 'feeds')!.id, '--yes')
+  await scene.synod('api-key', 'revoke', 'feeds')
   await allShow('Reconnecting…')
   await store('without a token')
   await within(PATIENCE_MS, () => assert.ok(failures >= 3 * tabs.length))
