@@ -1,4 +1,4 @@
-import { NoResponse } from './problem.ts'
+import { NoToken } from './problem.ts'
 import { reasonOf } from './reachability.ts'
 
 export interface AccessOptions {
@@ -8,8 +8,8 @@ export interface AccessOptions {
    */
   readonly apiKey?: string | (() => string | undefined) | undefined
   /**
-   * Returns a token. It is called before the first request, when an open connection is about to expire, and after
-   * `token-expired`. If it throws, the client treats that like an unreachable broker.
+   * Returns a token, within 10 s. It is called before the first request, when an open connection is about to expire, and after
+   * `token-expired`, `unauthenticated` or `forbidden`. If it throws, the client treats that like an unreachable broker.
    */
   readonly token?: (() => string | Promise<string>) | undefined
   /** The certificate of a private CA (PEM), which replaces the public CAs. Only in Node. */
@@ -36,6 +36,10 @@ const TOKEN_MS_MAX = 10_000
 export class Access {
   /** Makes Node's `fetch` and `WebSocket` apply `tls`. */
   readonly trust: { readonly dispatcher?: unknown }
+  /** For each socket, the function that makes it use the current token. */
+  readonly sockets = new Set<() => Promise<void>>()
+  /** How many tokens in a row were missing or bad, and when the last one was. All sockets back off by it together. */
+  readonly failures = { count: 0, atMs: 0 }
   readonly #tls: TlsOptions | undefined
   readonly #ask: AccessOptions['token']
   readonly #apiKey: (() => string | undefined) | undefined
@@ -68,19 +72,64 @@ export class Access {
     return this.#ask !== undefined
   }
 
+  get isFixed(): boolean {
+    return !this.canRenew && this.#apiKey === undefined
+  }
+
   /** The API key or token to send. Rejects with NoResponse, or with the error of an `apiKey` function. */
   async credential(): Promise<string | undefined> {
     const key = this.#apiKey?.()
     if (key !== undefined) return checked(key)
     const ask = this.#ask
     if (this.#current !== undefined || ask === undefined) return this.#current
-    this.#asking ??= askFor(ask).finally(() => (this.#asking = undefined))
-    return (this.#current = await this.#asking)
+    const asking = (this.#asking ??= askFor(ask))
+    try {
+      const token = await asking
+      if (this.#asking === asking) this.#current = token
+      return token
+    } catch (error) {
+      if (this.#asking === asking) this.#countFailure()
+      throw error
+    } finally {
+      if (this.#asking === asking) this.#asking = undefined
+    }
   }
 
   /** Makes `credential` ask for a new token, unless another call has already replaced this one. */
   expire(token: string | undefined): void {
     if (this.canRenew && this.#current === token) this.#current = undefined
+  }
+
+  /** Like `expire`, for a token that a broker does not accept at all. */
+  refused(token: string | undefined): void {
+    if (this.canRenew && token !== undefined && this.#current === token) this.#countFailure()
+    this.expire(token)
+  }
+
+  accepted(): void {
+    this.failures.count = 0
+  }
+
+  /** Drops the token, and also one that is on its way, because that may have been created before the user's grants changed. */
+  forget(): void {
+    this.#asking = undefined
+    this.expire(this.#current)
+  }
+
+  /** See `SynodClient.renewToken`. */
+  async renew(): Promise<void> {
+    if (!this.canRenew)
+      throw new TypeError('This client has no token to renew. Create it with the option `token`.')
+    this.forget()
+    // Yield once, so that renewals that begin together share one token.
+    await Promise.resolve()
+    await this.credential()
+    await Promise.all(Array.from(this.sockets, (refresh) => refresh()))
+  }
+
+  #countFailure(): void {
+    this.failures.count++
+    this.failures.atMs = performance.now()
   }
 }
 
@@ -92,7 +141,10 @@ async function askFor(ask: () => string | Promise<string>): Promise<string> {
   try {
     return checked(await Promise.race([ask(), timeout]))
   } catch (cause) {
-    throw new NoResponse(`The token function failed: ${reasonOf(cause).replace(/\.$/, '')}.`, { cause })
+    throw new NoToken(`The token function failed: ${reasonOf(cause).replace(/\.$/, '')}.`, {
+      cause,
+      mayHaveArrived: false,
+    })
   } finally {
     clearTimeout(timer)
   }

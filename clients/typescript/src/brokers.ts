@@ -2,7 +2,14 @@ import type { Access } from './access.ts'
 import { parserOf, type ParseJson } from './exact-json.ts'
 import { Liveness } from './liveness.ts'
 import type { CallOptions } from './options.ts'
-import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
+import {
+  isBadCredential,
+  isForbidden,
+  isUnreachable,
+  NoResponse,
+  problemOf,
+  SynodProblem,
+} from './problem.ts'
 import { isNotConnected, reasonOf, type Reachability } from './reachability.ts'
 import { withActiveTrace } from './trace.ts'
 
@@ -19,6 +26,8 @@ export interface BrokerRequest extends CallOptions {
   readonly body?: string | Uint8Array<ArrayBuffer>
   /** Whether the request is idempotent. Only then is it retried after an unknown outcome. */
   readonly isRepeatable: boolean
+  /** The caller expects `forbidden`, so that is no reason for a new token. */
+  readonly mayLackGrant?: boolean
   /** With 'stream', the body is not buffered, and the timeouts apply only until the headers arrive. */
   readonly bodyForm?: 'whole' | 'stream'
   /** The timeout for all attempts together. */
@@ -84,6 +93,10 @@ export class Brokers {
     if (this.current === from) this.#at = (this.#at + 1) % this.#urls.length
   }
 
+  moveTo(url: string): void {
+    if (this.current !== url) this.#at = this.#urls.indexOf(url)
+  }
+
   /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoResponse, or the signal's reason. */
   async request(given: BrokerRequest): Promise<Response> {
     const request = given.method === 'GET' ? given : { ...given, headers: withActiveTrace(given.headers) }
@@ -96,6 +109,7 @@ export class Brokers {
       try {
         const response = await this.#authorized(url, request, giveUpAtMs)
         this.#reachability?.reached()
+        this.#access.accepted()
         return response
       } catch (error) {
         if (!isUnreachable(error)) this.#reachability?.reached()
@@ -114,15 +128,17 @@ export class Brokers {
     }
   }
 
-  /** Sends the request once more if its token has expired. */
+  /** Sends the request once more with a new token if a broker refuses the first. */
   async #authorized(url: string, request: BrokerRequest, giveUpAtMs: number): Promise<Response> {
     const credential = await this.#access.credential()
     try {
       return await this.#once(url, request, credential, giveUpAtMs - Date.now())
     } catch (error) {
-      if (!isExpired(error) || !this.#access.canRenew) throw error
+      if (isBadCredential(error)) this.#access.refused(credential)
+      else if (isForbidden(error) && request.mayLackGrant !== true) this.#access.expire(credential)
+      else throw error
+      if (!this.#access.canRenew || isUnclear(error)) throw error
     }
-    this.#access.expire(credential)
     return this.#once(url, request, await this.#access.credential(), giveUpAtMs - Date.now())
   }
 

@@ -53,6 +53,7 @@ import type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRe
 import { Schedules, type Due, type ScheduledRecord, type ScheduleReceipt } from './schedules.ts'
 import { selectionFields, type RecordKey } from './selection.ts'
 import { mayShare, SharedRequests } from './shared-requests.ts'
+import { SharedSockets } from './shared-sockets.ts'
 import { streamLines, streamRecords } from './stream.ts'
 import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
 import { Table, type TableOptions } from './table.ts'
@@ -238,6 +239,12 @@ export interface SynodClient {
   erase(topic: string, keys: readonly RecordKey[], options?: CallOptions): Promise<void>
   /** Creates a short-lived token from the client's API key, for a browser or an end user. */
   createToken(spec?: TokenSpec, options?: CallOptions): Promise<Token>
+  /**
+   * Calls the `token` function now, for example after the user's grants have changed, and resolves once all open sockets have the new
+   * token. If it is of another API key or subject, they reconnect instead. Rejects with NoResponse if the function fails, with
+   * SynodProblem if a socket's broker refuses the token, and with TypeError without a `token` function. Sockets then keep their old token.
+   */
+  renewToken(): Promise<void>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
   /**
@@ -271,6 +278,8 @@ export function createSynodClient(
     access,
     liveness: brokers.liveness,
   })
+  const sockets = new SharedSockets(options.onConnection)
+  const shared = <More>(topic: string, more: More) => ({ ...linked(topic, more), sockets })
   return {
     get url() {
       return brokers.current
@@ -279,12 +288,12 @@ export function createSynodClient(
     ...readingCalls(brokers),
     subscribe: (topic, more = {}) =>
       typed(
-        validRecords(subscribeRecords(linked(topic, checked(more, OPTIONS.subscribe)), reachability), more),
+        validRecords(subscribeRecords(shared(topic, checked(more, OPTIONS.subscribe)), reachability), more),
       ),
     subscribeBatches: (topic, more = {}) =>
       typed(
         validBatches(
-          subscribeBatches(linked(topic, checked(more, OPTIONS.subscribeBatches)), reachability),
+          subscribeBatches(shared(topic, checked(more, OPTIONS.subscribeBatches)), reachability),
           more,
         ),
       ),
@@ -301,25 +310,24 @@ export function createSynodClient(
       // Throw now if there is no WebSocket implementation, because the table subscribes only after this call has returned.
       webSocketOf(options)
       const subscribe = (start: object) =>
-        subscribeRecords(linked(topic, { ...start, isEndless: true }), reachability)
-      return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
+        subscribeRecords(shared(topic, { ...start, isEndless: true }), reachability)
+      const values = new Values(brokers, topic)
+      return Table.open({ values, subscribe, reachability, canRenewToken: access.canRenew }, more)
     },
     transact: async (records, more = {}) => transact(brokers, records, more),
     erase: async (topic, keys, more = {}) => erase(brokers, topic, keys, checked(more, OPTIONS.call)),
-    async send(request, more = {}) {
-      const { method, headers, signal } = request
-      const isKeyed = headers.has('idempotency-key') || headers.has('producer-id')
-      const { isRepeatable = isKeyed || method === 'GET' || method === 'HEAD' } = more
-      const body = request.body === null ? {} : { body: new Uint8Array(await request.arrayBuffer()) }
-      const sent = {
-        method,
-        path: brokers.pathOf(request.url),
-        headers: Object.fromEntries(headers),
-        ...body,
-      }
-      return call(brokers, sent, { ...more, signal: more.signal ?? signal }, isRepeatable)
-    },
+    renewToken: () => access.renew(),
+    send: (request, more = {}) => send(brokers, request, more),
   }
+}
+
+async function send(brokers: Brokers, request: Request, options: SendOptions): Promise<Response> {
+  const { method, headers, signal } = request
+  const isKeyed = headers.has('idempotency-key') || headers.has('producer-id')
+  const { isRepeatable = isKeyed || method === 'GET' || method === 'HEAD' } = options
+  const body = request.body === null ? {} : { body: new Uint8Array(await request.arrayBuffer()) }
+  const sent = { method, path: brokers.pathOf(request.url), headers: Object.fromEntries(headers), ...body }
+  return call(brokers, sent, { ...options, signal: options.signal ?? signal }, isRepeatable)
 }
 
 /** Gives values the type that the caller has named, or that its validator has checked. */

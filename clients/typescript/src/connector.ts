@@ -1,6 +1,16 @@
 import type { Access } from './access.ts'
 import { backoffMs, Brokers, isLimited, pause, retryAfterMsOf } from './brokers.ts'
-import { isExpired, isUnreachable, NoResponse, SynodProblem } from './problem.ts'
+import { isConfirmation } from './frames.ts'
+import { onPageChange } from './page.ts'
+import {
+  isBadCredential,
+  isExpired,
+  isForbidden,
+  isUnreachable,
+  NoResponse,
+  NoToken,
+  SynodProblem,
+} from './problem.ts'
 import type { Reachability } from './reachability.ts'
 import type { SharedSockets } from './shared-sockets.ts'
 import {
@@ -39,6 +49,11 @@ export class Connector {
   readonly #brokers: Brokers
   readonly #WebSocket: WebSocketConstructor
   #failures = 0
+  #hasSubscribed = false
+  /** The last broker could not serve this subscription, so it must not rejoin the client's other subscriptions there. */
+  #isPinned = false
+  /** The subscription has got `forbidden`, and has one more attempt. */
+  #needsNewToken = false
 
   constructor(options: ConnectorOptions, reachability: Reachability) {
     this.#options = options
@@ -66,7 +81,20 @@ export class Connector {
       bigints,
       warn: this.#reachability.warn,
     }
-    return sockets?.open(options, listener) ?? new FrameSocket(options, listener)
+    const onFrame: SocketListener['onFrame'] = (frame) => {
+      if (isConfirmation(frame)) {
+        this.#hasSubscribed = true
+        this.#isPinned = false
+        this.#needsNewToken = false
+        access.accepted()
+      }
+      listener.onFrame(frame)
+    }
+    const watched = { ...listener, onFrame }
+    const needs = { isPinned: this.#isPinned, needsNewToken: this.#needsNewToken }
+    const channel = sockets?.open(options, watched, needs) ?? new FrameSocket(options, watched)
+    this.#brokers.moveTo(channel.url)
+    return channel
   }
 
   resetBackoff(): void {
@@ -79,13 +107,43 @@ export class Connector {
     let error: unknown = end.kind === 'failed' ? end.error : undefined
     if (end.kind === 'never-open') error = await this.#diagnose(url, end.credential)
     else if (isExpired(error)) error = await this.#probe()
-    if (error !== undefined && !isWorthAnother(error)) throw error
+    if (error !== undefined && !this.#triesNewToken(error) && !isWorthAnother(error)) throw error
+    this.#isPinned ||= end.kind === 'failed' && error instanceof SynodProblem && error.problem.status >= 500
     // A broker reports this only after it has retried for a while, and other brokers are unlikely to do better.
     if (error instanceof SynodProblem && error.code === 'archive-unavailable')
       this.#reachability.warn(`Cannot read archived records, still trying. ${error.message}`)
     this.#brokers.moveOn(url)
-    const pauseMs = Math.max(backoffMs(++this.#failures), isLimited(error) ? retryAfterMsOf(error) : 0)
-    await pause(pauseMs, this.#options.signal).catch(() => undefined)
+    if (isLimited(error)) await pause(retryAfterMsOf(error), this.#options.signal).catch(() => undefined)
+    await this.#backOff()
+  }
+
+  /** Whether the subscription goes on after this error with another token. See "Tokens" in clients/DESIGN.md. */
+  #triesNewToken(error: unknown): boolean {
+    const { access } = this.#options
+    if (!access.canRenew || (isExpired(error) && !this.#hasSubscribed)) return false
+    if (isBadCredential(error) || error instanceof NoToken) this.#reachability.lacksToken(error as Error)
+    else if (isForbidden(error) && !this.#needsNewToken) {
+      this.#needsNewToken = true
+      access.forget()
+    } else return false
+    return true
+  }
+
+  /** Waits for this subscription's backoff, and for that of the client's tokens. A page that is back does not wait. */
+  async #backOff(): Promise<void> {
+    const { signal, access } = this.#options
+    if (signal?.aborted === true) return
+    const wait = new AbortController()
+    const stop = (): void => wait.abort()
+    const unwatch = onPageChange(stop)
+    signal?.addEventListener('abort', stop)
+    for (let leftMs = backoffMs(++this.#failures); leftMs > 0 && !wait.signal.aborted;) {
+      await pause(leftMs, wait.signal).catch(() => undefined)
+      const { count, atMs } = access.failures
+      leftMs = count === 0 ? 0 : atMs + backoffMs(count) - performance.now()
+    }
+    signal?.removeEventListener('abort', stop)
+    unwatch()
   }
 
   /** Finds out why a WebSocket handshake failed, which browsers hide, by sending an HTTP request that fails for the same reason. */
@@ -108,6 +166,7 @@ export class Connector {
         method: 'GET',
         path,
         isRepeatable: true,
+        mayLackGrant: true,
         timeoutMs: TRY_MS,
         maxTries: 1,
         signal,

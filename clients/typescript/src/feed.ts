@@ -113,6 +113,8 @@ export class Feed {
     }
     return new Session(this.#connector, start, (frame) => {
       if (frame.type === 'complete' && this.#options.isEndless !== true) this.#session?.complete()
+      // A feed without records must not carry the backoff of one outage into the next.
+      if (frame.type === 'heartbeat') this.#connector.resetBackoff()
       if (frame.type !== 'subscribed') return
       this.#reachability.reached()
       this.#begin(frame)

@@ -138,8 +138,8 @@ export type ServerFrame =
     }
   | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly id?: string; readonly sid?: string; readonly problem: Problem }
-  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'complete' | 'end' }
-  | { readonly type: 'pong'; readonly id?: string }
+  | { readonly type: 'welcome' | 'expiring' | 'complete' | 'end' }
+  | { readonly type: 'pong' | 'authenticated'; readonly id?: string }
 
 const LENGTH_BYTES = 4
 /** The most bytes passed as arguments to one `String.fromCharCode` call. Too many would overflow the stack. */
@@ -148,6 +148,11 @@ const CHUNK_BYTES = 8_192
 const encoder = new TextEncoder()
 /** Keeps a leading byte order mark, because it is part of the record's value. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** Whether the frame shows that a broker has accepted a `subscribe` or a `watch`. */
+export function isConfirmation({ type }: ServerFrame): boolean {
+  return type === 'subscribed' || type === 'events'
+}
 
 export function encodeFrame(frame: ClientFrame): Uint8Array<ArrayBuffer> {
   const header = encoder.encode(JSON.stringify(frame))

@@ -20,6 +20,11 @@ export interface ClientOptions extends AccessOptions {
   readonly tryMs?: number | undefined
   /** Receives consumers' warnings and, at most every 30 s, the reason why no broker can be reached. Default: `console.warn`. */
   readonly onWarning?: ((message: string) => void) | undefined
+  /**
+   * Called when the state of the socket for subscriptions and tables changes: true once a broker has confirmed a subscription, and
+   * false when the socket is lost or cannot be opened. It is not called when the socket closes with its last subscription, or for workers.
+   */
+  readonly onConnection?: ((isConnected: boolean) => void) | undefined
 }
 
 export interface CallOptions {

@@ -86,7 +86,7 @@ class PatternFollower {
     this.#options = {
       ...options,
       credit: options.credit ?? TOPIC_CREDIT,
-      sockets: new SharedSockets(),
+      sockets: options.sockets ?? new SharedSockets(),
       signal,
     }
     this.#reachability = reachability
@@ -189,6 +189,8 @@ class PatternFollower {
         if (code === 'topic-deleted' || code === 'topic-not-found') this.#cursors.delete(topic)
         // `forbidden` is fatal only at the start, when it means that the selection exceeds the grants. Later, a grant was revoked.
         else if (code !== 'forbidden' || !hasOpened) throw error
+        // If the topic stays listed and refused, the pattern ends. Otherwise it would ask for a token every second.
+        else if (this.#options.access.canRenew) hasOpened = false
         started()
         await pause(RELIST_MS, signal).catch(() => undefined)
       }

@@ -46,6 +46,9 @@ export class NoResponse extends Error {
   }
 }
 
+/** The token function threw, took too long, or returned something that cannot be a token. */
+export class NoToken extends NoResponse {}
+
 /** Parses an error response from a broker or a proxy. */
 export async function problemOf(response: Response): Promise<SynodProblem> {
   const body = await response.text().catch(() => '')
@@ -73,6 +76,15 @@ export function isProblem(value: unknown): value is Problem {
 
 export function isExpired(error: unknown): boolean {
   return error instanceof SynodProblem && error.code === 'token-expired'
+}
+
+/** The broker does not accept the credential at all: it is wrong, revoked or expired. */
+export function isBadCredential(error: unknown): boolean {
+  return isExpired(error) || (error instanceof SynodProblem && error.code === 'unauthenticated')
+}
+
+export function isForbidden(error: unknown): boolean {
+  return error instanceof SynodProblem && error.code === 'forbidden'
 }
 
 /** Nothing answered, or only a proxy in front of the broker did. */

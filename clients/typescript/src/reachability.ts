@@ -16,6 +16,7 @@ export class Reachability {
   /** The last failure of each URL since any broker answered. */
   readonly #failures = new Map<string, string>()
   #quietUntilMs = 0
+  #quietOfTokensUntilMs = 0
 
   // oxlint-disable-next-line no-console -- A library has no other default place for a warning.
   constructor(urls: string | readonly string[], warn = (message: string): void => console.warn(message)) {
@@ -25,6 +26,13 @@ export class Reachability {
 
   reached(): void {
     this.#failures.clear()
+  }
+
+  /** Warns at once, because another broker would not help. */
+  lacksToken({ message }: Error): void {
+    if (performance.now() < this.#quietOfTokensUntilMs) return
+    this.#quietOfTokensUntilMs = performance.now() + WARNING_INTERVAL_MS
+    this.warn(`Cannot get a valid token, still trying. ${message}`)
   }
 
   failed(url: string, message: string): void {

@@ -1,6 +1,7 @@
 import { backoffMs, pause } from './brokers.ts'
 import { isWorthAnother } from './connector.ts'
-import { SynodProblem } from './problem.ts'
+import { isBadCredential, SynodProblem } from './problem.ts'
+import type { Reachability } from './reachability.ts'
 import type { SynodRecord } from './records.ts'
 import type { Values } from './values.ts'
 
@@ -14,13 +15,14 @@ export interface TableOptions {
 
 interface Source {
   readonly values: Values
+  readonly canRenewToken: boolean
+  readonly reachability: Reachability
   subscribe(options: {
     readonly cursor: string
     readonly keyPrefix: string | undefined
     readonly signal: AbortSignal
     readonly onOpen: () => void
   }): AsyncIterable<SynodRecord>
-  warn(message: string): void
 }
 
 /**
@@ -54,7 +56,7 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
     table.#keepCurrent(cursor).catch((error: unknown) => {
       table.#failure = { error }
       table.close()
-      source.warn(`A table is no longer kept current. ${String(error)}`)
+      source.reachability.warn(`A table is no longer kept current. ${String(error)}`)
     })
     return table
   }
@@ -109,7 +111,9 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
         if (signal.aborted) continue
         const isOutdated =
           error instanceof SynodProblem && ['offset-trimmed', 'history-lost'].includes(error.code)
-        if (!isOutdated && !isWorthAnother(error)) throw error
+        if (this.#source.canRenewToken && isBadCredential(error))
+          this.#source.reachability.lacksToken(error as Error)
+        else if (!isOutdated && !isWorthAnother(error)) throw error
         await pause(backoffMs(++failures), signal).catch(() => undefined)
       }
     }

@@ -129,14 +129,22 @@ export async function runWorker(
   }
 }
 
-/** A client for WebSocket sessions. It gets the key as a token callback, so a new key in SYNOD_API_KEY_FILE renews the open session. */
+/** A client for WebSocket sessions. It gets the key as a function, so a new key in SYNOD_API_KEY_FILE renews the open session. */
 export function sessionClient(
   urls: readonly string[],
   { key, tls }: ClientCredentials,
   output: Pick<WorkerOutput, 'note'>,
 ): SynodClient {
-  const token = key() === undefined ? undefined : () => key() ?? ''
-  return createSynodClient(urls, { WebSocket, onWarning: output.note, token, tls: tls() })
+  let last = key()
+  const apiKey = (): string | undefined => {
+    try {
+      last = key()
+    } catch {
+      // The file is probably being replaced. If the last key no longer works, the broker says so.
+    }
+    return last
+  }
+  return createSynodClient(urls, { WebSocket, onWarning: output.note, apiKey, tls: tls() })
 }
 
 /** The URLs of --url, plus the advertised broker URLs that answer with the same cluster id. From here, one may lead to another cluster. */
