@@ -185,6 +185,16 @@ test('docs/guides/schemas.md', async (t) => {
   )
 })
 
+test('the tokens and the socket of clients/python/README.md', async (t) => {
+  const folder = tempDir(t)
+  installSynod(folder)
+  writeFileSync(join(folder, 'test_tokens.py'), readFileSync('clients/python/tests/tokens_with_broker.py'))
+  assert.match(
+    await startPython(t, folder, ['-m', 'pytest'], { PATH: process.env['PATH']! }).ended,
+    / 1 passed in /,
+  )
+})
+
 function installSynod(folder: string): void {
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   const command = `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`

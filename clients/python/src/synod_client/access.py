@@ -4,13 +4,14 @@ import asyncio
 import inspect
 import re
 import ssl
+import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 from os import PathLike
 from typing import TypeVar
 
-from .problem import NoResponse, SynodProblem
+from .problem import NoToken, SynodProblem, is_bad_credential
 
 TokenFunction = Callable[[], str | Awaitable[str]]
 File = str | PathLike[str]
@@ -43,7 +44,12 @@ class Access:
         self.tls = None if ca_file is None and cert_file is None else _tls_of(ca_file, cert_file, key_file)
         self._current = None if api_key is None else _checked(api_key)
         self._ask = token
-        self._asking = asyncio.Lock()
+        self._asking: asyncio.Task[str] | None = None
+        self.sockets: set[Callable[[], Awaitable[None]]] = set()
+        """For each socket, the function that makes it use the current token."""
+        self.failures = 0
+        """How many tokens in a row were missing or bad. All sockets back off by it together."""
+        self.failed_at = 0.0
 
     @property
     def can_renew(self) -> bool:
@@ -53,30 +59,82 @@ class Access:
         """The API key or token to send. Raises NoResponse."""
         if self._current is not None or self._ask is None:
             return self._current
-        try:
-            async with asyncio.timeout(_TOKEN_TIMEOUT), self._asking:
-                if self._current is None:
-                    token = self._ask()
-                    self._current = _checked(await token if inspect.isawaitable(token) else token)
-                return self._current
-        except Exception as cause:
-            raise NoResponse(f"The token function failed: {cause!r}.", was_sent=False) from cause
+        if (asking := self._asking) is None:
+            asking = self._asking = asyncio.create_task(_ask_for(self._ask))
+            asking.add_done_callback(self._on_answer)
+        # A caller that is cancelled must not cancel the call that others share.
+        await asyncio.wait((asking,))
+        return asking.result()
+
+    def is_current(self, token: str | None) -> bool:
+        return token == self._current
 
     def expire(self, token: str | None) -> None:
         """Makes `credential` ask for a new token, unless another call has already replaced this one."""
         if self.can_renew and self._current == token:
             self._current = None
 
+    def refused(self, token: str | None) -> None:
+        """Like `expire`, for a token that a broker does not accept at all."""
+        if self.can_renew and token is not None and self._current == token:
+            self._count_failure()
+        self.expire(token)
+
+    def accepted(self) -> None:
+        self.failures = 0
+
+    def forget(self) -> None:
+        """Drops the token, and also one that is on its way, because that may have been created before the grants changed."""
+        self._asking = None
+        self.expire(self._current)
+
+    async def renew(self) -> None:
+        """See `SynodClient.renew_token`."""
+        if not self.can_renew:
+            raise TypeError("This client has no token to renew. Create it with the argument `token`.")
+        self.forget()
+        # Yield once, so that renewals that begin together share one token.
+        await asyncio.sleep(0)
+        await self.credential()
+        await asyncio.gather(*(refresh() for refresh in self.sockets))
+
     async def authorized(self, send: Callable[[str | None], Awaitable[Result]]) -> Result:
-        """Calls `send` with the credential, and once more with a new token if that has expired."""
+        """Calls `send` with the credential, and once more with a new token if a broker refuses the first."""
         credential = await self.credential()
         try:
             return await send(credential)
         except SynodProblem as problem:
-            if problem.code != "token-expired" or not self.can_renew:
+            if is_bad_credential(problem):
+                self.refused(credential)
+            elif problem.code == "forbidden":
+                self.expire(credential)
+            else:
                 raise
-        self.expire(credential)
+            if not self.can_renew or problem.side_effects_possible:
+                raise
         return await send(await self.credential())
+
+    def _on_answer(self, asking: asyncio.Task[str]) -> None:
+        has_failed = asking.cancelled() or asking.exception() is not None
+        if asking is self._asking:
+            self._asking = None
+            if has_failed:
+                self._count_failure()
+            else:
+                self._current = asking.result()
+
+    def _count_failure(self) -> None:
+        self.failures += 1
+        self.failed_at = time.monotonic()
+
+
+async def _ask_for(ask: TokenFunction) -> str:
+    try:
+        async with asyncio.timeout(_TOKEN_TIMEOUT):
+            token = ask()
+            return _checked(await token if inspect.isawaitable(token) else token)
+    except Exception as cause:
+        raise NoToken(f"The token function failed: {cause!r}.", was_sent=False) from cause
 
 
 def headers_of(credential: str | None) -> dict[str, str]:

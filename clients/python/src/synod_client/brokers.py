@@ -15,6 +15,7 @@ from .access import Access, headers_of
 from .liveness import Liveness
 from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
+from .shared_sockets import SharedSockets
 from .trace import active_trace
 
 CALL_TIMEOUT = 30.0
@@ -50,6 +51,7 @@ class Brokers:
         self.reachability = Reachability(self._urls)
         self.liveness = {url: Liveness(url, self._urls, http, self.move_on) for url in self._urls}
         self.access = access or Access()
+        self.sockets = SharedSockets(self.access)
         self._http = http
         self._try_timeout = try_timeout
         self._at = 0
@@ -117,6 +119,7 @@ class Brokers:
                 once = partial(self._once, request, url, left, is_stream, is_repeatable)
                 response = await self.access.authorized(once)
                 self.reachability.reached()
+                self.access.accepted()
                 return response
             except asyncio.CancelledError:
                 # Usually the caller timed out, so its next call should start at another broker.

@@ -60,7 +60,8 @@ class SynodClient(GroupCalls):
     ) -> None:
         """
         `api_key`: an API key, or a token that is not renewed. `token`: a function that returns a token; make it async if it waits.
-        It is called before the first request, when an open connection is about to expire, and after `token-expired`.
+        It is called before the first request, when an open connection is about to expire, and after `token-expired`,
+        `unauthenticated` or `forbidden`.
         `ca_file`: the certificate of a private CA (PEM), which replaces the public CAs. `cert_file`, `key_file`: a client
         certificate, followed by its intermediate CAs, and its private key (PEM). `try_timeout`: seconds per attempt.
         """
@@ -371,7 +372,7 @@ class SynodClient(GroupCalls):
     ) -> PatternSubscription:
         """
         Like `subscribe_batches`, for all topics that match a pattern such as 'orders-*', as they come and go. `start` applies to
-        those that exist now, and later ones are read from their beginning. Each topic takes a connection.
+        those that exist now, and later ones are read from their beginning.
         """
         return PatternSubscription(self._brokers, pattern, start, cursor, selection, limit, wait)
 
@@ -415,6 +416,14 @@ class SynodClient(GroupCalls):
         )
         created = answer.json()
         return Token(created["token"], datetime.fromisoformat(created["expiresAt"]))
+
+    async def renew_token(self) -> None:
+        """
+        Calls the `token` function now, for example after the user's grants have changed, and returns once all open sockets have
+        the new token. If it is of another API key or subject, they reconnect instead. Raises NoResponse if the function fails,
+        SynodProblem if a socket's broker refuses the token, and TypeError without a `token` function. Sockets then keep their old token.
+        """
+        await self._brokers.access.renew()
 
     async def get(self, path: str, *, timeout: float | None = None) -> Any:
         """Sends any other read-only request. The default `timeout` is 30 s plus the `wait` in the path."""

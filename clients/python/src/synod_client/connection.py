@@ -18,15 +18,17 @@ from websockets.typing import Subprotocol
 from .access import Access, headers_of
 from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
 from .liveness import Liveness
-from .problem import NoResponse, SynodError, SynodProblem, problem_of
+from .problem import NoResponse, SynodError, SynodProblem, is_bad_credential, problem_of
 from .reachability import log, reason_of
 
 SID = "a"
-"""Each socket carries one subscription, with this id."""
+"""A worker's socket carries one subscription, with this id."""
 _RENEWAL_ID = "renewal"
 """If an `auth` frame with this id fails, the session continues until the old token expires."""
 _LIVENESS_ID = "alive"
 """The id of the pings for `Liveness`. Their pongs are not passed on, because a consumer counts those of its own pings."""
+_UNAUTHENTICATED = 4501
+"""The close code for credentials that are wrong or revoked."""
 _OPEN_TIMEOUT = 5.0
 _PING_INTERVAL = 20.0
 _MESSAGE_BYTES_MAX = 64 * 1024 * 1024
@@ -46,6 +48,10 @@ class Connection:
         self._access = access
         self._credential = credential
         self._renewal: asyncio.Task[None] | None = None
+        self._turn = asyncio.Lock()
+        self._answer: asyncio.Future[SynodProblem | None] | None = None
+        """The broker's answer to the renewal whose turn it is."""
+        self._has_ended = False
 
     @classmethod
     async def open(cls, broker: Liveness, access: Access) -> Self:
@@ -57,7 +63,11 @@ class Connection:
     @asynccontextmanager
     async def reading(self) -> AsyncIterator[None]:
         """Ends the block with a SynodError if a frame cannot be read or handled, or if the broker is gone."""
-        with _session_errors(self.socket):
+        self._access.sockets.add(self.refresh)
+        # The client may have renewed its token during the handshake.
+        if not self._access.is_current(self._credential):
+            self._renewal = asyncio.create_task(self._renew())
+        with _session_errors(self.socket, self._access.can_renew):
             try:
                 async with self._broker.watch(partial(self.send_now, {"type": "ping", "id": _LIVENESS_ID})):
                     yield
@@ -65,6 +75,38 @@ class Connection:
                 # A silent broker will not answer the close frame either.
                 self.socket.close_timeout = 0
                 raise
+            finally:
+                self._has_ended = True
+                self._access.sockets.discard(self.refresh)
+                self._answered(None)
+
+    async def refresh(self) -> None:
+        """Returns once the session has the client's current token, or has ended. After an error, it goes on with its old token."""
+        # Asking before the turn lets concurrent renewals share one call of the token function, even if it fails.
+        await self._access.credential()
+        # A cancelled renewal keeps its turn, or the next one would take its answer.
+        if (error := await asyncio.shield(self._authenticate())) is not None:
+            raise error
+
+    async def _authenticate(self) -> SynodError | None:
+        async with self._turn:
+            try:
+                token = await self._access.credential()
+            except NoResponse as error:
+                return error
+            if token == self._credential or self._has_ended:
+                return None
+            self._answer = asyncio.get_running_loop().create_future()
+            self.send_now({"type": "auth", "id": _RENEWAL_ID, "token": token})
+            if (refusal := await self._answer) is None:
+                self._credential = token
+            elif is_bad_credential(refusal):
+                self._access.refused(token)
+            return refusal
+
+    def _answered(self, refusal: SynodProblem | None) -> None:
+        if self._answer is not None and not self._answer.done():
+            self._answer.set_result(refusal)
 
     def send_now(self, frame: Mapping[str, Any]) -> None:
         """
@@ -73,15 +115,19 @@ class Connection:
         """
         broadcast([self.socket], encode_frame(frame))
 
-    async def receive(self) -> RecordsFrame | OtherFrame:
-        """Returns the next frame, or raises if it ends the session. Call it within `reading`."""
+    async def receive(self, *, is_shared: bool = False) -> RecordsFrame | OtherFrame:
+        """Returns the next frame, or raises if it ends the session. Call it within `reading`. A shared socket gets errors as frames."""
         match frame := await self._next_frame():
             case OtherFrame("goaway"):
                 raise NoResponse("The broker stops.", was_sent=True)
             case OtherFrame("expiring") if self._access.can_renew:
+                self._access.expire(self._credential)
+                self._credential = None
                 self._renewal = asyncio.create_task(self._renew())
+            case OtherFrame("authenticated"):
+                self._answered(None)
             case OtherFrame("error", members):
-                self._on_error(SynodProblem(members["problem"]), members.get("id"))
+                self._on_error(SynodProblem(members["problem"]), members.get("id"), is_shared)
         return frame
 
     async def _next_frame(self) -> RecordsFrame | OtherFrame:
@@ -94,26 +140,25 @@ class Connection:
             if frame.members.get("id") != _LIVENESS_ID:
                 return frame
 
-    def _on_error(self, problem: SynodProblem, frame_id: str | None) -> None:
+    def _on_error(self, problem: SynodProblem, frame_id: str | None, is_shared: bool) -> None:
         if frame_id == _RENEWAL_ID:
-            _warn_of_renewal(problem)
+            if problem.code == "forbidden":
+                raise NoResponse("A token of another API key or subject needs a new session.", was_sent=True)
+            self._answered(problem)
         elif problem.code == "token-expired" and self._access.can_renew:
-            # The next handshake gets a new token, and ends the subscription if that does not help.
+            # The next handshake gets a new token.
             raise NoResponse("The token has expired.", was_sent=True)
-        else:
+        elif is_bad_credential(problem):
+            self._access.refused(self._credential)
+            raise problem
+        elif not is_shared:
             raise problem
 
     async def _renew(self) -> None:
-        self._access.expire(self._credential)
         try:
-            self._credential = await self._access.credential()
-            self.send_now({"type": "auth", "id": _RENEWAL_ID, "token": self._credential})
-        except NoResponse as error:
-            _warn_of_renewal(error)
-
-
-def _warn_of_renewal(error: SynodError) -> None:
-    log.warning("The token of a session was not renewed. %s", error)
+            await self.refresh()
+        except SynodError as error:
+            log.warning("The token of a session was not renewed. %s", error)
 
 
 class _ConnectWithoutRedirects(connect):
@@ -167,14 +212,14 @@ async def _addresses_of(url: str) -> list[dict[str, Any]]:
 
 
 @contextmanager
-def _session_errors(socket: ClientConnection) -> Iterator[None]:
+def _session_errors(socket: ClientConnection, can_renew: bool) -> Iterator[None]:
     """Turns any failure to read or handle a frame into a SynodError."""
     try:
         yield
     except SynodError:
         raise
     except ConnectionClosed:
-        raise _end_of(socket) from None
+        raise _end_of(socket, can_renew) from None
     except TimeoutError:
         raise NoResponse("The broker has stopped responding.", was_sent=True) from None
     except Exception as cause:
@@ -182,10 +227,10 @@ def _session_errors(socket: ClientConnection) -> Iterator[None]:
         raise NoResponse(f"Malformed frame: {cause!r}", was_sent=True) from cause
 
 
-def _end_of(socket: ClientConnection) -> SynodError:
+def _end_of(socket: ClientConnection, can_renew: bool) -> SynodError:
     code, reason = socket.close_code, socket.close_reason
     sentence = f"The session ended with {code} {reason}".strip() + "."
     # These close codes mean that reconnecting will not help.
-    if code is not None and 4500 <= code <= 4599:
+    if code is not None and 4500 <= code <= 4599 and not (code == _UNAUTHENTICATED and can_renew):
         return SynodError(sentence)
     return NoResponse(sentence, was_sent=True)

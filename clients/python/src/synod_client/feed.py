@@ -8,8 +8,9 @@ from typing import Any
 
 from .brokers import Brokers, reconnect_delay
 from .frames import RecordsFrame
-from .problem import SynodError, is_passing
+from .problem import SynodError, SynodProblem
 from .records import Record, without_none
+from .recovery import Recovery
 from .selection import Selection, selection_members
 from .session import Complete, Credit, Session
 
@@ -37,6 +38,9 @@ class Feed:
         self._brokers = brokers
         self._broker_index = 0
         """Independent of the broker that the client's calls use."""
+        self._is_pinned = False
+        """The last broker could not serve this subscription, so it must not rejoin the client's other subscriptions there."""
+        self._recovery = Recovery(brokers)
         self.topic = topic
         self._start = start if cursor is None else f"cursor:{cursor}"
         self._until = until
@@ -108,27 +112,35 @@ class Feed:
 
     async def _next_of_any_session(self) -> RecordsFrame:
         while True:
-            url = self._brokers.urls[self._broker_index]
             try:
                 if self.session is None:
-                    start = await self.start_frame()
-                    self._is_subscribed = False
-                    broker, access = self._brokers.liveness[url], self._brokers.access
-                    self.session = Session(broker, access, start, self.credit, self._begin, self._can_end)
+                    self.session = self._open(await self.start_frame())
                 return await self._next_of(self.session)
             except Complete:
                 raise
             except SynodError as error:
+                url = self._brokers.urls[self._broker_index]
                 # Before any await, so that a cancelled caller does not return to the same broker.
                 self._broker_index = (self._broker_index + 1) % len(self._brokers.urls)
                 self.failures += 1
+                self._is_pinned |= isinstance(error, SynodProblem) and error.status >= 500
+                goes_on = self._recovery.goes_on_after(error)
                 await self._drop_session()
-                if not is_passing(error):
+                if not goes_on:
                     raise
                 if not self._is_subscribed and not self.is_closed:
                     self._brokers.reachability.failed(url, error)
                 delay = reconnect_delay(self.failures, error)
-            await asyncio.sleep(delay)
+            await self._recovery.back_off(delay)
+
+    def _open(self, start: Mapping[str, Any]) -> Session:
+        brokers = self._brokers
+        url = brokers.urls[self._broker_index]
+        socket = brokers.sockets.with_room(brokers.liveness[url], self._is_pinned)
+        if socket.url != url:
+            self._broker_index = brokers.urls.index(socket.url)
+        self._is_subscribed = False
+        return Session(socket, start, self.credit, self._begin, self._can_end, self._recovery.needs_new_token)
 
     async def start_frame(self) -> dict[str, Any]:
         """What the next session asks for."""
@@ -146,8 +158,8 @@ class Feed:
             self.positions[place["partition"]] = place["nextOffset"]
 
     def _begin(self, frame: Mapping[str, Any]) -> None:
-        self._is_subscribed = True
-        self._brokers.reachability.reached()
+        self._is_subscribed, self._is_pinned = True, False
+        self._recovery.subscribed()
         self.resolve_start(frame)
         if self._on_begin is not None:
             self._on_begin(frame)

@@ -39,6 +39,7 @@ class PatternSubscription:
         self._start = start if cursor is None else None
         """Applies only to the topics of the first list."""
         self._wait = wait
+        self._can_renew = brokers.access.can_renew
         self._watch = _TopicWatch(brokers, pattern, Credit(), on_begin=self._list)
         self._feed_of = partial(Feed, brokers, credit=Credit(limit, _TOPIC_CREDIT_BYTES), selection=selection)
         self._cursors = dict(entry.split(":") for entry in entries)
@@ -76,7 +77,7 @@ class PatternSubscription:
         return Batch(batch.records, ",".join([self._pattern, *map(":".join, self._cursors.items())]))
 
     async def close(self) -> None:
-        """Closes the connections and ends the iteration, even one that is waiting in another task."""
+        """Unsubscribes and ends the iteration, even one that is waiting in another task."""
         self._end = StopAsyncIteration()
         self._changed.set()
         await self._watch.close()
@@ -137,6 +138,9 @@ class PatternSubscription:
                 # At the start, this means that the selection exceeds the grants. Later, the grant was taken away.
                 elif problem.code != "forbidden" or not has_opened:
                     raise
+                # If the topic stays listed and refused, the pattern ends. Otherwise it would ask for a token every second.
+                elif self._can_renew:
+                    has_opened = False
             started()
             await asyncio.sleep(_RELIST)
         self._running.discard(topic)

@@ -63,6 +63,15 @@ class NoResponse(SynodError):
         super().__init__(message)
 
 
+class NoToken(NoResponse):
+    """The token function raised, took too long, or returned something that cannot be a token."""
+
+
+def is_bad_credential(error: SynodError) -> bool:
+    """The broker does not accept the credential at all: it is wrong, revoked or expired."""
+    return isinstance(error, SynodProblem) and error.code in ("unauthenticated", "token-expired")
+
+
 def problem_of(status: int, body: bytes, url: str) -> SynodProblem:
     """Parses an error response from a broker or a proxy."""
     try:

@@ -24,10 +24,16 @@ class Reachability:
         self._threshold = min(len(set(urls)), _FAILED_BROKERS_MAX)
         self._failures: dict[str, str] = {}
         """The last failure of each URL since any broker answered."""
-        self._quiet_until = time.monotonic()
+        self._quiet_until = self._quiet_of_tokens_until = time.monotonic()
 
     def reached(self) -> None:
         self._failures.clear()
+
+    def lacks_token(self, error: SynodError) -> None:
+        """Warns at once, because another broker would not help."""
+        if time.monotonic() >= self._quiet_of_tokens_until:
+            self._quiet_of_tokens_until = time.monotonic() + _WARNING_INTERVAL
+            log.warning("Cannot get a valid token, still trying. %s", error)
 
     def failed(self, url: str, error: SynodError) -> None:
         """Notes a failure that will be retried."""

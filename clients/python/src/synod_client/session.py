@@ -1,19 +1,13 @@
-"""One WebSocket with one subscription."""
+"""One subscription at one broker."""
 
 import asyncio
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from websockets.asyncio.client import ClientConnection
-from websockets.exceptions import ConnectionClosed
-
-from .access import Access
-from .connection import SID, Connection
-from .frames import OtherFrame, RecordsFrame, encode_frame
-from .liveness import Liveness
+from .frames import OtherFrame, RecordsFrame
 from .problem import NoResponse, SynodError, SynodProblem
+from .shared_sockets import SharedSocket
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,33 +24,27 @@ class Complete(SynodError):
 
 
 class Session:
-    """
-    One socket and its buffered records, bounded by the credit. A task opens it and reads continuously. So
-    pings are answered even for a slow consumer, and a consumer with short timeouts still gets connected.
-    """
+    """The buffered records of a subscription, bounded by the credit."""
 
     def __init__(
         self,
-        broker: Liveness,
-        access: Access,
+        socket: SharedSocket,
         start: Mapping[str, Any],
         credit: Credit,
         on_begin: Callable[[Mapping[str, Any]], None],
         can_end: bool,
+        needs_new_token: bool,
     ) -> None:
         """Starts to connect. Errors are reported by `next`."""
-        self._broker = broker
-        self._access = access
-        self._start = encode_frame({"id": SID, "sid": SID, **start})
+        self._socket = socket
         self._credit = credit
         self._on_begin = on_begin
         self._can_end = can_end
-        self._socket: ClientConnection | None = None
         # Bounded by the credit, since nothing but frames of records and one error is put into it.
         self._waiting: asyncio.Queue[RecordsFrame | SynodError] = asyncio.Queue()
         self._taken_records = 0
         self._taken_bytes = 0
-        self._reader = asyncio.create_task(self._read())
+        self._sid = socket.add(self, start, needs_new_token)
 
     async def next(self) -> RecordsFrame:
         """Returns the next frame of records. Buffered frames come before the error that ended the session."""
@@ -66,11 +54,11 @@ class Session:
             raise frame
         return frame
 
-    async def grant(self, records: int, size: int) -> None:
+    def grant(self, records: int, size: int) -> None:
         """Allows the broker to send this many more records and bytes."""
-        await self._send({"type": "credit", "sid": SID, "records": records, "bytes": size})
+        self._socket.send(self._sid, {"type": "credit", "records": records, "bytes": size})
 
-    async def done(self, size: int) -> None:
+    def done(self, size: int) -> None:
         """Returns the credit of a consumed record. Credit is sent once half of it has been consumed."""
         self._taken_records += 1
         self._taken_bytes += size
@@ -78,33 +66,15 @@ class Session:
             return
         records, size = self._taken_records, self._taken_bytes
         self._taken_records = self._taken_bytes = 0
-        await self.grant(records, size)
+        self.grant(records, size)
 
     async def close(self) -> None:
-        self._reader.cancel()
-        self._waiting.put_nowait(NoResponse("The session was closed.", was_sent=True))
-        if self._socket is not None:
-            await self._socket.close()
+        await self._socket.leave(self._sid, NoResponse("The session was closed.", was_sent=True))
 
-    async def _send(self, frame: Mapping[str, Any]) -> None:
-        # A closed connection is reported by `next`, after the buffered frames.
-        if self._socket is not None:
-            with suppress(ConnectionClosed):
-                await self._socket.send(encode_frame(frame))
+    def on_end(self, error: SynodError) -> None:
+        self._waiting.put_nowait(error)
 
-    async def _read(self) -> None:
-        """Always queues the error that ended the session, or the consumer would wait forever."""
-        try:
-            connection = await Connection.open(self._broker, self._access)
-            self._socket = connection.socket
-            async with connection.reading():
-                await self._socket.send(self._start)
-                while True:
-                    self._on(await connection.receive())
-        except SynodError as error:
-            self._waiting.put_nowait(error)
-
-    def _on(self, frame: RecordsFrame | OtherFrame) -> None:
+    def on_frame(self, frame: RecordsFrame | OtherFrame) -> None:
         match frame:
             case RecordsFrame():
                 if "cursor" not in frame.members:

@@ -45,7 +45,7 @@ class _FeedReader:
         await self.close()
 
     async def close(self) -> None:
-        """Closes the connection and ends the iteration, even one that is waiting in another task."""
+        """Unsubscribes and ends the iteration, even one that is waiting in another task."""
         await self._feed.close()
 
 
@@ -71,7 +71,7 @@ class Subscription(_FeedReader, Generic[Value]):
         # Asking for the next record means that the previous one is consumed.
         size, self._size_given = self._size_given, None
         if size is not None and self._feed.session is not None:
-            await self._feed.session.done(size)
+            self._feed.session.done(size)
         if self._feed.is_closed:
             raise StopAsyncIteration
         while not self._left:
@@ -127,7 +127,7 @@ class BatchSubscription(_FeedReader, Generic[Value]):
             self._add(frame)
         self._is_complete = True
         if feed.session is not None:
-            await feed.session.grant(len(self._pending), self._size)
+            feed.session.grant(len(self._pending), self._size)
 
     def _add(self, frame: RecordsFrame) -> None:
         self._pending.extend(frame.records)

@@ -95,7 +95,7 @@ class Table(Mapping[Key, Record]):
                     if (record := each.decoded()).key is not None:
                         self._set(record.key, None if record.is_tombstone else record)
                     if self._feed.session is not None:
-                        await self._feed.session.done(each.size)
+                        self._feed.session.done(each.size)
         except SynodProblem as problem:
             if problem.code not in ("offset-trimmed", "history-lost"):
                 raise

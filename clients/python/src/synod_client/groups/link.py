@@ -11,8 +11,9 @@ from typing import Any, Literal
 from ..brokers import Brokers, reconnect_delay
 from ..connection import SID, Connection
 from ..frames import OtherFrame, RecordsFrame
-from ..problem import NoResponse, SynodError, SynodProblem, is_passing
+from ..problem import NoResponse, SynodError, SynodProblem
 from ..records import without_none
+from ..recovery import Recovery
 from ..selection import Selection, selection_members
 
 GroupMode = Literal["ordered", "queue"]
@@ -87,6 +88,7 @@ class Link:
         self.silent_since: float | None = None
         """Without a subscription: when the last one was last heard."""
         self._brokers = brokers
+        self._recovery = Recovery(brokers)
         self._membership = membership
         self._on_frame = on_frame
         self._on_disconnected = on_disconnected
@@ -114,11 +116,11 @@ class Link:
             try:
                 return await self._subscribe_at(url)
             except SynodError as error:
-                if not is_passing(error):
+                if not self._recovery.goes_on_after(error):
                     raise
                 self._note_failure(url, error)
                 delay = reconnect_delay(self._failures, error)
-            await asyncio.sleep(delay)
+            await self._recovery.back_off(delay)
 
     def send(self, frame: Mapping[str, Any]) -> None:
         """Drops the frame if there is no subscription."""
@@ -229,7 +231,7 @@ class Link:
         self._failures = 0
         if self._is_draining:
             self.send({"type": "drain"})
-        self._brokers.reachability.reached()
+        self._recovery.subscribed()
 
     def _configure(self, times: Mapping[str, Any]) -> None:
         self.lease = times["leaseMs"] / 1_000
