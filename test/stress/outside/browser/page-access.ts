@@ -77,6 +77,10 @@ export async function tryAccessFromPages(browser: Browser): Promise<string> {
       user: string,
     ) => Promise<string>
     server.on('request', (request, response) => {
+      if (/^\/src\/[\w/-]+\.js$/.test(request.url!))
+        return void response
+          .setHeader('content-type', 'text/javascript')
+          .end(readFileSync(`dist/clients/typescript${request.url}`))
       if (request.url !== '/synod-token')
         return void response.setHeader('content-type', 'text/html').end('<title>Shop</title>')
       createToken('ada').then(
@@ -128,25 +132,36 @@ async function tryTokens({ browser, cluster, asAdmin, shop, shopUrl }: Scene): P
   await run(
     '1',
     'bySession',
-    `${snippet('new WebSocket')}
-    globalThis.renewals = -1
-    socket.addEventListener('message', ({ data }) => (renewals += JSON.parse(data).type === 'authenticated'))
-    socket.onclose = ({ code }) => (globalThis.closeCode = code)`,
+    `globalThis.renewals = -1
+    class WebSocket extends globalThis.WebSocket {
+      constructor(url) {
+        super(url)
+        this.addEventListener('message', ({ data }) => (renewals += JSON.parse(data).type === 'authenticated'))
+        this.addEventListener('close', ({ code }) => (globalThis.closeCode ??= code))
+      }
+    }
+    ${snippet('new WebSocket')}; follow('inbox.ada')`,
   )
-  await run('2', 'byEvents', `${snippet('new EventSource')}; follow('inbox.ada')`)
+  await run('2', 'byEvents', `${snippet('new EventSource')}; listen('inbox.ada')`)
+  const library = snippet('createSynodClient').replace(
+    /import (.*) from .*/,
+    "const $1 = await import('/src/client.js')",
+  )
+  await run('2', 'byLibrary', `void (async () => { ${library} })()`)
   assert.match(JSON.stringify(await asAdmin('GET /v1/topics/feedback/records')), /I like it/)
   for (const n of upTo(RECORD_COUNT)) {
     await asAdmin('POST /v1/topics/inbox.ada/records', { n })
     if (n === 10) await untilTrue(page, 'renewals >= 3')
     if (n === 20) cluster.kill('2')
   }
-  const seen = () => page.evaluate<unknown>('[bySession, byEvents]')
-  const all = [upTo(RECORD_COUNT), upTo(RECORD_COUNT)]
+  const seen = () => page.evaluate<unknown>('[bySession, byEvents, byLibrary]')
+  const all = [upTo(RECORD_COUNT), upTo(RECORD_COUNT), upTo(RECORD_COUNT)]
   await eventually(async () => assert.deepEqual(await seen(), all), PATIENCE)
   await asAdmin(`DELETE /v1/api-keys/${shop.id}`)
   await asAdmin('POST /v1/topics/inbox.ada/records', { n: 'too late' })
   await untilTrue(page, 'globalThis.closeCode === 4501')
+  await untilTrue(page, 'document.body.className === "offline"')
   assert.deepEqual(await seen(), all)
   await page.close()
-  return `a session and an EventSource each showed ${RECORD_COUNT} records once, across expiring tokens and a killed broker, until the key was revoked`
+  return `the library, a session and an EventSource each showed ${RECORD_COUNT} records once, across expiring tokens and a killed broker, until the key was revoked`
 }

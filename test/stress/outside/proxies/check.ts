@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request, type IncomingMessage } from 'node:http'
+import { connect } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
@@ -10,6 +11,7 @@ import { WebSocket } from 'ws'
 import { freePorts } from '../../../../src/cli/dev/ports.ts'
 import { launchDev } from '../../../support/dev-cluster.ts'
 import { eventually } from '../../../support/eventually.ts'
+import { TestCertificates } from '../../../support/tls/certificates.ts'
 import { call, produce } from '../../../system/api.ts'
 import { installedProgram, run, type CheckOutcome } from '../prepare.ts'
 import { documentedProxies, type Proxy } from './proxies.ts'
@@ -45,10 +47,12 @@ export async function checkWithProxies(): Promise<CheckOutcome> {
 
 async function checkProxy(proxy: Proxy, brokerPorts: readonly string[], folder: string): Promise<void> {
   const program = installedProgram(proxy.program)
-  const [port] = await freePorts(1, '127.0.0.1', new Set())
+  const [port, tlsPort] = await freePorts(2, '127.0.0.1', new Set())
   const configuration = proxy.configuration
     .replaceAll(/:808(\d)\b/g, (_, index) => `:${brokerPorts[Number(index)]}`)
     .replaceAll(':8000', `:${port}`)
+    .replaceAll(':8443', `:${tlsPort}`)
+  const { ca } = await TestCertificates.create(folder)
   writeFileSync(join(folder, proxy.file), configuration)
   const child = spawn(program, proxy.args, { cwd: folder, env: { HOME: folder } })
   const closed = once(child, 'close')
@@ -63,6 +67,7 @@ async function checkProxy(proxy: Proxy, brokerPorts: readonly string[], folder: 
       timeoutMs: 30_000,
     })
     await checkLive(url, `${proxy.program}-live`)
+    if (proxy.program === 'nginx') await checkHttp2(`https://localhost:${tlsPort}`, ca, 'nginx-live')
     // Proxies written in Go parse the hidden request themselves, as a second one on the connection.
     if (['nginx', 'haproxy'].includes(proxy.program)) await checkSmuggling(url, `${proxy.program}-smuggled`)
     await checkIngests(`${url}/v1/topics/${proxy.program}`, proxy, folder)
@@ -97,6 +102,30 @@ async function checkIngests(topicUrl: string, proxy: Proxy, folder: string): Pro
   if (proxy.isFullDuplex) assert.deepEqual(await ingest('large'), complete(LARGE_LINES))
   const broken = await ingest('broken')
   assert.deepEqual([broken.code, broken.receipts], [CURL_PARTIAL_FILE, 1])
+}
+
+/** One connection carries more event streams than a browser has connections, and a write beside them. */
+async function checkHttp2(url: string, ca: string, topic: string): Promise<void> {
+  const connection = connect(url, { ca })
+  try {
+    await once(connection, 'connect')
+    const feeds = Array.from({ length: 9 }, () => {
+      const stream = connection.request({ ':path': `/v1/topics/${topic}/events?from=0` })
+      const feed = { text: '' }
+      stream.on('data', (data: Buffer) => (feed.text += data.toString())).on('error', () => undefined)
+      return feed
+    })
+    const allShow = (wanted: RegExp) =>
+      eventually(() => {
+        for (const { text } of feeds) assert.match(text, wanted)
+      })
+    await allShow(/"offset":0/)
+    const write = { ':method': 'POST', ':path': `/v1/topics/${topic}/records`, 'content-type': 'text/plain' }
+    await once(connection.request(write).end('multiplexed').resume(), 'close')
+    await allShow(/multiplexed/)
+  } finally {
+    connection.destroy()
+  }
 }
 
 /** Records and receipts pass one by one while their requests stay open, and no record header is lost. */

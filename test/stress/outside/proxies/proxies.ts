@@ -18,11 +18,11 @@ function block(page: string, language: string): string {
   return code
 }
 
-/** The documented server without TLS, inside the frame that a distribution provides. */
+/** The documented server with TLS on port 8443 and without on port 8000, inside the frame that a distribution provides. */
 function nginxConfiguration(): string {
   const server = block('docs/guides/proxies.md', 'nginx')
-    .replaceAll(/^\s*ssl_.*$/gm, '')
-    .replace('443 ssl', '127.0.0.1:8000')
+    .replaceAll('/etc/nginx/log1', 'broker')
+    .replace('listen 443', 'listen 127.0.0.1:8000; listen 127.0.0.1:8443')
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `${kind}_temp_path ${kind};`,
   )
