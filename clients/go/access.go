@@ -9,32 +9,23 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"regexp"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"synod.dev/client/generated"
-)
-
-const tokenTimeout = 10 * time.Second
-
-var (
-	oneWord          = regexp.MustCompile(`^[!-~]+$`)
-	errBadCredential = errors.New("an API key or token must be one word of visible ASCII characters")
 )
 
 // WithAPIKey authenticates with an API key, or with a token that is not renewed. An empty key means no credentials.
 func WithAPIKey(key string) Option {
 	return func(client *Client) {
 		if key != "" {
-			client.access.current.Store(&key)
+			client.access.current.Store(&credential{text: key})
 		}
 	}
 }
 
 // WithToken authenticates with tokens. The client calls the function before the first request, when an open connection
-// is about to expire, and after token-expired. It treats an error of the function like an unreachable broker.
+// is about to expire, and after token-expired, unauthenticated or forbidden. It treats an error of the function like an
+// unreachable broker.
 func WithToken(token func(context.Context) (string, error)) Option {
 	return func(client *Client) { client.access.ask = token }
 }
@@ -80,15 +71,12 @@ func (c *Client) CreateToken(ctx context.Context, spec TokenSpec) (Token, error)
 
 // access holds the credentials that all calls and sockets of a client share.
 type access struct {
-	ask                       func(context.Context) (string, error)
+	credentials
 	caFile, certFile, keyFile string
-	current                   atomic.Pointer[string]
-	// asking is a lock that a caller can stop waiting for.
-	asking chan struct{}
 }
 
 func newAccess() *access {
-	return &access{asking: make(chan struct{}, 1)}
+	return &access{credentials: credentials{asking: make(chan struct{}, 1)}}
 }
 
 // secure validates the options, and returns a copy of the HTTP client that applies them.
@@ -99,7 +87,7 @@ func (a *access) secure(given *http.Client) (*http.Client, error) {
 		return nil, errors.New("use either WithAPIKey or WithToken, not both")
 	}
 	if key != nil {
-		if err := a.set(*key); err != nil {
+		if err := a.set(key.text, 0); err != nil {
 			return nil, err
 		}
 	}
@@ -148,75 +136,4 @@ func (a *access) identify(config *tls.Config) error {
 	}
 	config.Certificates = []tls.Certificate{certificate}
 	return nil
-}
-
-func (a *access) set(credential string) error {
-	credential = strings.TrimSpace(credential)
-	if !oneWord.MatchString(credential) {
-		return errBadCredential
-	}
-	a.current.Store(&credential)
-	return nil
-}
-
-// credential returns the API key or token to send, or nil. It asks for a new token if the current one is expired, which
-// may be nil. Errors are *NoResponse.
-func (a *access) credential(ctx context.Context, expired *string) (*string, error) {
-	if current := a.current.Load(); current != expired || a.ask == nil {
-		return current, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
-	defer cancel()
-	if err := a.replace(ctx, expired); err != nil {
-		return nil, &NoResponse{Detail: "The token function failed.", Cause: err}
-	}
-	return a.current.Load(), nil
-}
-
-func (a *access) replace(ctx context.Context, expired *string) error {
-	select {
-	case a.asking <- struct{}{}:
-		defer func() { <-a.asking }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	if a.current.Load() != expired {
-		return nil
-	}
-	token, err := a.ask(ctx)
-	if err != nil {
-		return err
-	}
-	return a.set(token)
-}
-
-// authorized calls send with the credential, and once more with a new token if that has expired.
-func (a *access) authorized(ctx context.Context, isRepeatable bool, send func(credential *string) error) error {
-	credential, err := a.credential(ctx, nil)
-	if err != nil {
-		return err
-	}
-	refusal := send(credential)
-	if !a.canRenewAfter(refusal) {
-		return refusal
-	}
-	if credential, err = a.credential(ctx, credential); err != nil {
-		return err
-	}
-	if !isRepeatable {
-		return refusal
-	}
-	return send(credential)
-}
-
-func (a *access) canRenewAfter(err error) bool {
-	problem, isProblem := err.(*Problem)
-	return isProblem && problem.Code == generated.ErrorCodeTokenExpired && a.ask != nil
-}
-
-func authorize(header http.Header, credential *string) http.Header {
-	if credential != nil {
-		header.Set("Authorization", "Bearer "+*credential)
-	}
-	return header
 }

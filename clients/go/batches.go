@@ -34,7 +34,7 @@ type BatchOptions struct {
 }
 
 // SubscribeBatches is like Subscribe, but yields batches, each with the cursor to store together with its result. An error
-// (see Subscription, or that of the context) is the last thing it yields. Leaving the loop closes the connection.
+// (see Subscription, or that of the context) is the last thing it yields. Leaving the loop ends the subscription.
 func (c *Client) SubscribeBatches(ctx context.Context, topic string, options BatchOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		feed := options.feed(c.brokers, topic, defaultCredit.Bytes).ending()

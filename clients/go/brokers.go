@@ -52,6 +52,7 @@ type brokers struct {
 	room         chan struct{}
 	reachability *reachability
 	liveness     map[*url.URL]*liveness
+	sockets      sharedSockets
 }
 
 func newBrokers(addresses []string, httpClient *http.Client, access *access, logger *slog.Logger) (*brokers, error) {
@@ -101,7 +102,7 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	for failures := 1; ; failures++ {
 		at, target := b.current()
 		var response *http.Response
-		err := b.access.authorized(ctx, isReplayable(request), func(credential *string) (err error) {
+		err := b.access.authorized(ctx, isReplayable(request), func(credential *credential) (err error) {
 			response, err = b.try(request, credential, target, min(tryTimeout+asked, time.Until(giveUpAt)))
 			return err
 		})
@@ -144,7 +145,7 @@ func waitOf(asked *url.URL) time.Duration {
 	return min(max(wait, 0), waitMax)
 }
 
-func (b *brokers) try(request *http.Request, credential *string, target *url.URL, timeout time.Duration) (*http.Response, error) {
+func (b *brokers) try(request *http.Request, credential *credential, target *url.URL, timeout time.Duration) (*http.Response, error) {
 	// Not a context with a timeout: that would end streams, whose bodies are read long after this.
 	ctx, cancel := context.WithCancel(request.Context())
 	timer := time.AfterFunc(timeout, cancel)

@@ -36,8 +36,7 @@ func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
 	positions := map[int]int64{}
 	maps.Copy(positions, options.Positions)
 	return &feed{connector: connector{brokers: brokers}, positions: positions, subscribe: subscribeFrame{
-		Type: "subscribe", ID: subscriptionID, SID: subscriptionID,
-		Topic: topic, Partitions: options.Partitions, From: startOf(options), Until: options.Until,
+		Type: "subscribe", Topic: topic, Partitions: options.Partitions, From: startOf(options), Until: options.Until,
 		Selection: options.Selection, Credit: &credit,
 	}}
 }
@@ -83,8 +82,8 @@ func (f *feed) nextFrame(ctx context.Context) (_ *serverFrame, err error) {
 
 // poll returns the records of the current session's next frame, if it arrives by the deadline. Errors are left to next.
 func (f *feed) poll(ctx context.Context, deadline time.Time) []sizedRecord {
-	if len(f.session.frames) > 0 {
-		return f.take(<-f.session.frames)
+	if frame, _ := f.session.buffered(); frame != nil {
+		return f.take(frame)
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -111,6 +110,7 @@ func (f *feed) advance(next sizedRecord) error {
 
 func (f *feed) close() {
 	if f.session != nil {
+		f.isPinned = f.isPinned || f.session.needsOtherBroker()
 		f.session.close()
 		f.session = nil
 	}

@@ -20,6 +20,7 @@ var errNoFrame = errors.New("malformed frame")
 // serverFrame has the fields of all broker frames that this client knows.
 type serverFrame struct {
 	group.Frame
+	SID       string             `json:"sid"`
 	Member    string             `json:"member"`
 	GroupID   string             `json:"groupId"`
 	Cursor    string             `json:"cursor"`

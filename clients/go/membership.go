@@ -59,7 +59,7 @@ func join(brokers *brokers, topic string, options ConsumeOptions, batching batch
 		logger:    logger,
 		connector: connector{brokers: brokers},
 		subscribe: subscribeFrame{
-			Type: "subscribe", ID: subscriptionID, SID: subscriptionID, Topic: topic, From: options.From,
+			Type: "subscribe", Topic: topic, From: options.From,
 			Selection: options.Selection, Credit: &Credit{},
 			Group: &sessionGroup{Name: options.Group, Mode: options.Mode, Member: options.Member},
 		},
@@ -95,8 +95,8 @@ func (m *membership) run(ctx context.Context) {
 // runSession returns the error that ended the session.
 func (m *membership) runSession(ctx context.Context) error {
 	session := m.connector.open(m.subscribe)
-	defer session.closeNormally()
-	m.consumer.Connect(&outbox{session: session})
+	defer session.socket.closeNormally()
+	m.consumer.Connect(session.socket)
 	defer m.consumer.Disconnect()
 	for {
 		frame, err := session.next(ctx)
@@ -114,44 +114,4 @@ func (m *membership) runSession(ctx context.Context) error {
 		}
 		m.consumer.Receive(frame.forGroup())
 	}
-}
-
-// outbox sends frames in the background and in order, so that a stalled socket cannot hold up the consumer.
-// It stays small, because the credit for further records waits behind the acks.
-type outbox struct {
-	session   *session
-	mutex     sync.Mutex
-	frames    []any
-	isSending bool
-}
-
-func (o *outbox) Send(frame any) {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	o.frames = append(o.frames, frame)
-	if !o.isSending {
-		o.isSending = true
-		go o.flush()
-	}
-}
-
-func (o *outbox) Drop() {
-	o.session.close()
-}
-
-func (o *outbox) flush() {
-	for frames := o.take(); len(frames) > 0; frames = o.take() {
-		for _, frame := range frames {
-			// The reader reports a broken connection, after the frames that came before.
-			_ = o.session.send(frame)
-		}
-	}
-}
-
-func (o *outbox) take() []any {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	frames := o.frames
-	o.frames, o.isSending = nil, len(frames) > 0
-	return frames
 }

@@ -21,7 +21,7 @@ const (
 
 // SubscribePattern is like SubscribeBatches, for all topics that match a pattern such as "orders-*", as they come and go. From
 // applies to those that exist now, and later ones are read from their beginning. Each batch holds the records of one topic, and
-// the cursor of all. Each topic takes a connection.
+// the cursor of all.
 func (c *Client) SubscribePattern(ctx context.Context, pattern string, options BatchOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		cursors, err := cursorsIn(pattern, options.Cursor)
@@ -107,7 +107,7 @@ func (p *patternFollower) send(ctx context.Context, step func() error) {
 
 func (p *patternFollower) watch(ctx context.Context) {
 	feed := &feed{connector: connector{brokers: p.brokers}, subscribe: subscribeFrame{
-		Type: "watch", ID: subscriptionID, SID: subscriptionID, watchFields: watchFields{"topics", p.pattern},
+		Type: "watch", watchFields: watchFields{"topics", p.pattern},
 	}}
 	defer feed.close()
 	feed.onBegin = func(frame *serverFrame) {
@@ -193,6 +193,9 @@ func (p *patternFollower) ended(topic string, err error) error {
 	// At the start, this means that the selection exceeds the grants. Later, the grant was taken away.
 	case code != generated.ErrorCodeForbidden || !p.opened[topic]:
 		return err
+	// If the topic stays listed and refused, the pattern ends. Otherwise it would ask for a token every second.
+	case p.brokers.access.ask != nil:
+		delete(p.opened, topic)
 	}
 	return nil
 }

@@ -24,8 +24,8 @@ type reachability struct {
 
 	mutex sync.Mutex
 	// failures holds the last failure of each URL since any broker answered.
-	failures   map[*url.URL]string
-	quietUntil time.Time
+	failures                       map[*url.URL]string
+	quietUntil, quietOfTokensUntil time.Time
 }
 
 func newReachability(brokerCount int, logger *slog.Logger) *reachability {
@@ -57,6 +57,19 @@ func (r *reachability) unavailable(broker *url.URL, err error) {
 	r.mutex.Unlock()
 	if reasons != nil {
 		r.log().Warn("Cannot reach Synod, still trying.", "reason", strings.Join(reasons, "; "))
+	}
+}
+
+// lacksToken warns that a subscription waits for a token that brokers accept.
+func (r *reachability) lacksToken(err error) {
+	r.mutex.Lock()
+	isDue := time.Now().After(r.quietOfTokensUntil)
+	if isDue {
+		r.quietOfTokensUntil = time.Now().Add(warningInterval)
+	}
+	r.mutex.Unlock()
+	if isDue {
+		r.log().Warn("Cannot get a valid token, still trying.", "reason", err)
 	}
 }
 

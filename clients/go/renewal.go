@@ -1,6 +1,9 @@
 package synod
 
-// renewalID marks an auth frame. If it fails, the session continues until the old token expires.
+import "strings"
+
+// renewalID begins the id of an auth frame. The sid of the session that needs the new token follows, if there is one. If the
+// frame fails, the socket continues until its old token expires.
 const renewalID = "renewal"
 
 type authFrame struct {
@@ -9,34 +12,56 @@ type authFrame struct {
 	Token string `json:"token"`
 }
 
-// keepAccess handles the frames about the session's token. It gets and returns the error that ends the session, if any.
-func (s *session) keepAccess(frame *serverFrame, end error) error {
+// keepAccess handles the frames about the socket's token, and returns false for all others.
+func (s *socket) keepAccess(frame *serverFrame) bool {
+	access := s.brokers.access
+	sid, isReply := strings.CutPrefix(frame.ID, renewalID)
 	switch {
-	case frame.Type == "expiring" && s.brokers.access.ask != nil:
-		go s.renew()
-	case frame.Type == "error" && frame.ID == renewalID:
-		s.warnOfRenewal(end)
-		return nil
-	case s.brokers.access.canRenewAfter(end):
-		// The next handshake gets a new token, and ends the subscription if that does not help.
-		return &NoResponse{Detail: "The token has expired.", WasSent: true}
+	case frame.Type == "expiring" && access.ask != nil:
+		go s.renew(s.newestToken(), "")
+	case !isReply:
+		return false
+	case frame.Type == "authenticated":
+		access.accepted.Store(s.newestToken())
+	case access.isInsufficientToken(endOf(frame)):
+		// The token is of another API key or subject, so it needs another socket. The other sessions can stay on this one.
+		s.retire()
+		s.failRenewal(sid, &NoResponse{Detail: endOf(frame).Error()})
+	default:
+		s.failRenewal(sid, endOf(frame))
 	}
-	return end
+	return true
 }
 
-func (s *session) renew() {
-	token, err := s.brokers.access.credential(s.life, s.credential.Load())
+func (s *socket) newestToken() int64 {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.tokenNumber
+}
+
+// renew sends a token with a higher number than stale. The broker checks it before it reads any later frame.
+func (s *socket) renew(stale int64, sid string) {
+	token, err := s.brokers.access.newerThan(s.life, stale)
 	if err != nil {
-		s.warnOfRenewal(err)
+		s.failRenewal(sid, err)
 		return
 	}
-	s.credential.Store(token)
-	// The reader reports a broken connection.
-	_ = s.send(authFrame{"auth", renewalID, *token})
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.tokenNumber = max(s.tokenNumber, token.number)
+	s.queue(authFrame{"auth", renewalID + sid, token.text})
 }
 
-func (s *session) warnOfRenewal(err error) {
-	if s.life.Err() == nil {
+func (s *socket) failRenewal(sid string, err error) {
+	if s.life.Err() != nil {
+		return
+	}
+	if sid == "" {
 		s.brokers.reachability.log().Warn("The token of a session was not renewed.", "reason", err)
+		return
+	}
+	s.brokers.reachability.lacksToken(err)
+	for _, each := range s.addressees(sid) {
+		each.finish(err, false)
 	}
 }

@@ -86,7 +86,7 @@ func (s *Subscription) Next(ctx context.Context) (Record, error) {
 	return next.record, nil
 }
 
-// Close closes the connection. Calling Next afterwards reconnects and continues.
+// Close ends the subscription, and closes the socket if no other one uses it. Calling Next afterwards continues.
 func (s *Subscription) Close() {
 	s.feed.close()
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"synod.dev/client"
@@ -55,6 +56,13 @@ func call(ctx context.Context, urls, topic, action string) error {
 			fmt.Println("created", token.Token, token.ExpiresAt.Format(time.RFC3339))
 		}
 		return err
+	case "follow":
+		var readers sync.WaitGroup
+		for part := range strings.SplitSeq(os.Getenv("FEEDS"), ",") {
+			readers.Go(func() { followFeed(ctx, client, part) })
+		}
+		readers.Wait()
+		return nil
 	case "subscribe":
 		for record, err := range client.Subscribe(topic, synod.SubscribeOptions{Selection: selection}).Records(ctx) {
 			if err != nil {
@@ -72,6 +80,19 @@ func call(ctx context.Context, urls, topic, action string) error {
 		}
 	}
 	return nil
+}
+
+func followFeed(ctx context.Context, client *synod.Client, feed string) {
+	topic, key, _ := strings.Cut(feed, "/")
+	for record, err := range client.Subscribe(topic, synod.SubscribeOptions{Selection: synod.Selection{Keys: []string{key}}}).Records(ctx) {
+		var problem *synod.Problem
+		if errors.As(err, &problem) {
+			fmt.Println("failed", key, problem.Code)
+			return
+		}
+		check(err)
+		fmt.Println("record", record.Offset)
+	}
 }
 
 func tokensOf(lines *bufio.Scanner) func(context.Context) (string, error) {
