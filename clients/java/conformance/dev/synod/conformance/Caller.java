@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.stream.Stream;
 
 /** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE-ACCESS.md. */
 final class Caller {
@@ -52,6 +53,15 @@ final class Caller {
     return line;
   }
 
+  private static void follow(SynodClient client, String feed) {
+    String[] parts = feed.split("/");
+    try (var records = client.with(Selection.ALL.withKeys(parts[1])).subscribe(parts[0])) {
+      records.forEach(record -> System.out.println("record " + record.offset()));
+    } catch (SynodProblem problem) {
+      System.out.println("failed " + parts[1] + " " + problem.code());
+    }
+  }
+
   private static void call(SynodClient client, String topic, String action) throws InterruptedException {
     String key = System.getenv("RECORD_KEY");
     if (action.equals("work")) {
@@ -61,6 +71,12 @@ final class Caller {
     } else if (action.equals("subscribe")) {
       try (var records = client.with(key == null ? Selection.ALL : Selection.ALL.withKeys(key)).subscribe(topic)) {
         records.forEach(record -> System.out.println("record " + record.offset()));
+      }
+    } else if (action.equals("follow")) {
+      List<Thread> readers = Stream.of(System.getenv("FEEDS").split(",")).map(feed -> new Thread(() -> follow(client, feed))).toList();
+      readers.forEach(Thread::start);
+      for (Thread reader : readers) {
+        reader.join();
       }
     } else if (action.equals("feed")) {
       while (LINES.hasNextLine()) {

@@ -235,7 +235,7 @@ final class GroupConsumer {
       }
       Session last = session();
       if (last != null) {
-        last.closeNormally();
+        last.socket.closeNormally();
       }
       notices.flush();
     } finally {

@@ -21,7 +21,7 @@ final class GroupLink {
   private static final long SILENCE_MS_MAX = 40_000;
 
   private final Brokers brokers;
-  private final OkHttpClient connections;
+  private final Connector connector;
   private final String topic;
   private final Selection selection;
   private final Notices notices;
@@ -42,7 +42,6 @@ final class GroupLink {
   private boolean isDraining;
   private boolean hasLeft;
   private boolean isClosed;
-  private int brokerIndex;
   private int failures;
   private long connectAtMs = Long.MIN_VALUE;
 
@@ -70,7 +69,7 @@ final class GroupLink {
       Notices notices,
       LongConsumer onDisconnected) {
     this.brokers = brokers;
-    this.connections = connections.newBuilder().socketFactory(new NoDelaySockets(connections.socketFactory())).build();
+    this.connector = new Connector(brokers, connections);
     this.topic = topic;
     this.selection = selection;
     this.group = group;
@@ -130,11 +129,10 @@ final class GroupLink {
     doubtedUntil = 0;
     hasLeft = false;
     String mode = mode() == null ? null : mode().name().toLowerCase(Locale.ROOT);
-    JsonObject subscribe =
-        Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", group.from(), "selection", selection.members());
+    JsonObject subscribe = Session.frame("subscribe", "topic", topic, "from", group.from(), "selection", selection.members());
     subscribe.add("group", Frames.object("name", group.name(), "id", groupId, "mode", mode, "member", group.member()));
     subscribe.add("credit", Frames.object("records", 0, "bytes", 0));
-    session = new Session(connections, brokers.liveness.get(broker()), subscribe, null);
+    session = connector.open(subscribe, null);
   }
 
   /** Drops the frame if the client is not subscribed. */
@@ -203,26 +201,26 @@ final class GroupLink {
 
   /** Reconnects, and keeps the leases. */
   void drop(String fault, long nowMs) {
-    recover(new NoResponse(broker() + " " + fault + ".", true, null), nowMs);
+    recover(new NoResponse(connector.broker() + " " + fault + ".", true, null), nowMs);
   }
 
   /** Switches to the next broker and backs off. Throws the failure if reconnecting cannot help. */
   void recover(SynodException failure, long nowMs) {
-    if (!Session.isPassing(failure)) {
-      throw failure;
-    }
+    HttpUrl broker = connector.broker();
+    connector.moveOn(failure);
     session.close();
     session = null;
+    if (Credentials.isInvalid(failure)) {
+      notices.log(() -> brokers.reachability.lacksToken(failure));
+    }
     if (isSubscribed) {
       isSubscribed = false;
       silentSinceMs = heardAtMs;
       onDisconnected.accept(nowMs);
-    } else {
-      HttpUrl broker = broker();
+    } else if (Session.isPassing(failure)) {
       String prefix = failure instanceof SynodProblem ? broker + " reports " : "";
       notices.log(() -> brokers.reachability.failed(broker, prefix + failure.getMessage()));
     }
-    brokerIndex = (brokerIndex + 1) % brokers.urls.size();
     connectAtMs = nowMs + Brokers.pauseMs(++failures, failure);
   }
 
@@ -238,7 +236,7 @@ final class GroupLink {
 
   private void joined(JsonObject subscribed, long nowMs) {
     if (!subscribed.has("mode")) {
-      throw new SynodException(broker() + " does not support consumer groups. Upgrade it.", null);
+      throw new SynodException(connector.broker() + " does not support consumer groups. Upgrade it.", null);
     }
     group = group.withMode(Group.Mode.valueOf(subscribed.get("mode").getAsString().toUpperCase(Locale.ROOT)));
     if (subscribed.has("member")) {
@@ -248,6 +246,7 @@ final class GroupLink {
     topicId = subscribed.get("topicId").getAsString();
     configure(subscribed);
     isSubscribed = true;
+    connector.subscribed();
     pingedAtMs = nowMs;
     failures = 0;
     if (isDraining) {
@@ -267,9 +266,5 @@ final class GroupLink {
       pingCount++;
       session.send(Frames.object("type", "ping"));
     }
-  }
-
-  private HttpUrl broker() {
-    return brokers.urls.get(brokerIndex);
   }
 }

@@ -30,7 +30,8 @@ public final class Access {
 
   /**
    * Authenticates with tokens. The client calls the function before the first request, when an open connection is about to
-   * expire, and after {@code token-expired}. It treats an exception like an unreachable broker. Give the function a timeout.
+   * expire, and after {@code token-expired}, {@code unauthenticated} or {@code forbidden}. It treats an exception like an
+   * unreachable broker. Give the function a timeout.
    */
   public static Access token(Callable<String> token) {
     return new Access(null, Objects.requireNonNull(token), null, null, null);

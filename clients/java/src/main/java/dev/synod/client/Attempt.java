@@ -25,6 +25,11 @@ final class Attempt {
     return wasSent;
   }
 
+  /** Notes that the broker has refused the token, so that nothing has happened yet. */
+  void refused() {
+    wasSent = false;
+  }
+
   /** Sends the request. Call it from a network interceptor, which has the connection. */
   Response send(Interceptor.Chain chain) throws IOException {
     wasSent = true;

@@ -2,6 +2,7 @@ package dev.synod.client;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,10 @@ final class Brokers implements Interceptor {
   final List<HttpUrl> urls;
   final Reachability reachability;
   final Map<HttpUrl, Liveness> liveness = new HashMap<>();
+
+  /** The sockets that subscriptions share. Its own lock guards it. */
+  final List<FrameSocket> sockets = new ArrayList<>();
+
   private final AtomicInteger at = new AtomicInteger();
 
   Brokers(List<HttpUrl> urls, OkHttpClient connections) {

@@ -17,7 +17,7 @@ import okhttp3.OkHttpClient;
 /** The frames of one subscription, across as many sessions and brokers as it takes. One thread reads; any thread may close. */
 final class Feed {
   private final Brokers brokers;
-  private final OkHttpClient connections;
+  final Connector connector;
 
   /** The frame that starts the first session. */
   private final JsonObject start;
@@ -36,9 +36,6 @@ final class Feed {
   /** The next offset of each partition. */
   final Map<Integer, Long> positions = new TreeMap<>();
 
-  /** Independent of the broker that the client's calls use. */
-  private int brokerIndex;
-
   private String cursor;
   private Session session;
   private boolean isSubscribed;
@@ -50,7 +47,7 @@ final class Feed {
 
   Feed(Brokers brokers, OkHttpClient connections, JsonObject start, Credit credit) {
     this.brokers = brokers;
-    this.connections = connections;
+    this.connector = new Connector(brokers, connections);
     this.start = start;
     this.credit = credit;
   }
@@ -65,17 +62,16 @@ final class Feed {
   /** The records of the next frame, reconnecting as needed; none at the end, or once closed. */
   List<Sized> next() {
     while (!isComplete && !isClosed()) {
-      HttpUrl broker = brokers.urls.get(brokerIndex);
       try {
         if (restart != null && session().isEmpty()) {
           cursor = restart.get();
         }
-        List<Sized> records = take(sessionAt(broker).next());
+        List<Sized> records = take(openSession().next());
         if (!records.isEmpty()) {
           return records;
         }
       } catch (SynodException failure) {
-        recover(broker, failure);
+        recover(failure);
       }
     }
     close();
@@ -121,18 +117,18 @@ final class Feed {
     return isClosed;
   }
 
-  private void recover(HttpUrl broker, SynodException failure) {
+  private void recover(SynodException failure) {
     dropSession();
     if (isClosed()) {
       return;
     }
-    if (!Session.isPassing(failure)) {
-      throw failure;
-    }
-    if (!isSubscribed) {
+    HttpUrl broker = connector.broker();
+    connector.moveOn(failure);
+    if (Credentials.isInvalid(failure)) {
+      brokers.reachability.lacksToken(failure);
+    } else if (!isSubscribed) {
       brokers.reachability.failed(broker, failure);
     }
-    brokerIndex = (brokerIndex + 1) % brokers.urls.size();
     failures++;
     pause(Brokers.pauseMs(failures, failure));
   }
@@ -149,13 +145,13 @@ final class Feed {
     }
   }
 
-  private synchronized Session sessionAt(HttpUrl broker) {
+  private synchronized Session openSession() {
     if (isClosed) {
       throw new NoResponse("The subscription was closed.", true, null);
     }
     if (session == null) {
       isSubscribed = false;
-      session = new Session(connections, brokers.liveness.get(broker), startFrame(), credit);
+      session = connector.open(startFrame(), credit);
     }
     return session;
   }
@@ -187,6 +183,7 @@ final class Feed {
       return List.of();
     }
     isSubscribed = true;
+    connector.subscribed();
     brokers.reachability.reached();
     onBegin.accept(frame.header());
     if (frame.type().equals("events")) {

@@ -22,7 +22,17 @@ final class Frames {
   /** The cost in credit is the size of the key and value. */
   record Sized(SynodRecord record, int size) {}
 
-  record Frame(String type, JsonObject header, List<Sized> records) {}
+  record Frame(String type, JsonObject header, List<Sized> records) {
+    /** Empty if the frame has no such field. */
+    String text(String name) {
+      return header.has(name) ? header.get(name).getAsString() : "";
+    }
+
+    /** Only an error frame has one. */
+    SynodProblem problem() {
+      return new SynodProblem(header.getAsJsonObject("problem"));
+    }
+  }
 
   /** Builds an object from alternating names and values. Null values are left out. */
   static JsonObject object(Object... fields) {

@@ -204,6 +204,9 @@ public final class PatternSubscription implements Iterable<Batch>, Iterator<Batc
     } else if (!problem.code().equals("forbidden") || !opened.contains(topic)) {
       // At the start, forbidden means that the selection exceeds the grants. Later, the grant was taken away.
       throw problem;
+    } else if (watch.connector.hasTokenFunction()) {
+      // If the topic stays listed and refused, the pattern ends. Otherwise it would ask for a token every second.
+      opened.remove(topic);
     }
     starting.remove(topic);
     notifyAll();

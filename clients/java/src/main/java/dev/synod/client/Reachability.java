@@ -24,6 +24,7 @@ final class Reachability {
   private final Map<HttpUrl, String> failures = new LinkedHashMap<>();
 
   private long quietUntil = System.nanoTime();
+  private long quietOfTokensUntil = quietUntil;
 
   Reachability(List<HttpUrl> urls) {
     threshold = Math.min(Set.copyOf(urls).size(), FAILED_BROKERS_MAX);
@@ -45,6 +46,14 @@ final class Reachability {
     if (failures.size() >= threshold && System.nanoTime() - quietUntil >= 0) {
       quietUntil = System.nanoTime() + WARNING_INTERVAL_NS;
       Log.warn("Cannot reach Synod, still trying. " + String.join(" ", failures.values()), null);
+    }
+  }
+
+  /** Warns that a subscription waits for a token that brokers accept. */
+  synchronized void lacksToken(SynodException failure) {
+    if (System.nanoTime() - quietOfTokensUntil >= 0) {
+      quietOfTokensUntil = System.nanoTime() + WARNING_INTERVAL_NS;
+      Log.warn("Cannot get a valid token, still trying. " + failure.getMessage(), null);
     }
   }
 

@@ -311,10 +311,10 @@ public final class SynodClient implements AutoCloseable {
 
   /**
    * Like {@code subscribeBatches}, for all topics that match a pattern such as {@code orders-*}, as they come and go. {@code from}
-   * applies to those that exist now, and later ones are read from their beginning. Each topic takes a connection and two threads.
+   * applies to those that exist now, and later ones are read from their beginning. Each topic takes a thread.
    */
   public PatternSubscription subscribePattern(String pattern, BatchOptions options) {
-    Feed watch = new Feed(brokers, connections, Session.frame("watch", "id", Session.SID, "feed", "topics", "pattern", pattern), null);
+    Feed watch = new Feed(brokers, connections, Frames.object("type", "watch", "feed", "topics", "pattern", pattern), null);
     Credit oneBatch = new Credit(options.limit(), PATTERN_TOPIC_BYTES);
     return new PatternSubscription(pattern, options, watch, (topic, from) -> feed(topic, from, null, oneBatch, selection));
   }
@@ -415,7 +415,7 @@ public final class SynodClient implements AutoCloseable {
   }
 
   private Feed feed(String topic, String from, String end, Credit credit, Selection selected) {
-    JsonObject start = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", from, "until", end, "selection", selected.members());
+    JsonObject start = Frames.object("type", "subscribe", "topic", topic, "from", from, "until", end, "selection", selected.members());
     start.add("credit", Frames.object("records", credit.records(), "bytes", credit.bytes()));
     return new Feed(brokers, connections, start, credit);
   }

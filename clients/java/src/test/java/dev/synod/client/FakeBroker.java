@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import okhttp3.Response;
 import okhttp3.WebSocket;
 import okhttp3.WebSocketListener;
 import okhttp3.mockwebserver.Dispatcher;
@@ -18,6 +20,9 @@ import okio.ByteString;
 final class FakeBroker implements AutoCloseable {
   final BlockingQueue<JsonObject> frames = new LinkedBlockingQueue<>();
 
+  /** Gets a permit for each socket that the client has broken off. */
+  final Semaphore closed = new Semaphore(0);
+
   private final MockWebServer server = new MockWebServer();
 
   FakeBroker() throws IOException {
@@ -29,6 +34,10 @@ final class FakeBroker implements AutoCloseable {
           }
         });
     server.start();
+  }
+
+  int socketCount() {
+    return server.getRequestCount();
   }
 
   List<String> urls() {
@@ -47,9 +56,14 @@ final class FakeBroker implements AutoCloseable {
       frames.add(frame);
       if (frame.get("type").getAsString().equals("subscribe")) {
         String record = "{'topic':'t','partition':0,'offset':0,'timestamp':'2026-01-31T12:00:00Z'}";
-        String answer = "{'type':'records','cursor':'c','records':[" + record + "]}";
+        String answer = "{'type':'records','sid':" + frame.get("sid") + ",'cursor':'c','records':[" + record + "]}";
         socket.send(Frames.encode(JsonParser.parseString(answer).getAsJsonObject()));
       }
+    }
+
+    @Override
+    public void onFailure(WebSocket socket, Throwable cause, Response response) {
+      closed.release();
     }
 
     @Override

@@ -4,7 +4,6 @@ import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertThrows;
 
-import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,13 +16,13 @@ import okio.ByteString;
 import org.junit.Test;
 
 public class SubscriptionsTest {
-  /** More than OkHttp's default limit of concurrent requests. */
+  /** More than one socket can carry. */
   private static final int MANY = 70;
 
   private static final int SOON_MS = 10_000;
 
   @Test(timeout = SOON_MS)
-  public void oneClientHasManySubscriptionsAtTheSameTime() throws Exception {
+  public void manySubscriptionsShareSocketsWhichCloseWithTheLastOne() throws Exception {
     List<Subscription> subscriptions = new ArrayList<>();
     try (FakeBroker broker = new FakeBroker();
         SynodClient client = new SynodClient(broker.urls())) {
@@ -31,7 +30,9 @@ public class SubscriptionsTest {
         subscriptions.add(client.subscribe("t"));
         assertEquals(0, subscriptions.get(count).next().offset());
       }
+      assertEquals(2, broker.socketCount());
       subscriptions.forEach(Subscription::close);
+      broker.closed.acquire(2);
     }
   }
 
@@ -78,7 +79,7 @@ public class SubscriptionsTest {
   public void creditOfMoreThanOneGibibyteIsGivenBack() throws Exception {
     Credit credit = new Credit(1_000, Integer.MAX_VALUE);
     try (FakeBroker broker = new FakeBroker()) {
-      Session session = new Session(new OkHttpClient(), onlyBroker(HttpUrl.get(broker.urls().get(0))), subscribeFrame(), credit);
+      Session session = open(broker, credit);
       session.next();
       session.done(1 << 30);
       assertEquals("subscribe", broker.frames.take().get("type").getAsString());
@@ -99,21 +100,16 @@ public class SubscriptionsTest {
     OkHttpClient connections = new OkHttpClient();
     try (FakeBroker broker = new FakeBroker()) {
       HttpUrl url = HttpUrl.get(broker.urls().get(0));
-      Session session = new Session(connections, onlyBroker(url), subscribeFrame(), Credit.DEFAULT);
+      Session session = open(broker, Credit.DEFAULT);
       session.next();
       WebSocket socket = connections.newWebSocket(new Request.Builder().url(url).build(), new WebSocketListener() {});
-      assertThrows(OutOfMemoryError.class, () -> session.onMessage(socket, tooLarge));
+      assertThrows(OutOfMemoryError.class, () -> session.socket.onMessage(socket, tooLarge));
       assertThrows(SynodException.class, session::next);
     }
   }
 
-  private static Liveness onlyBroker(HttpUrl url) {
-    return new Liveness(url, List.of(url), new OkHttpClient(), () -> {});
-  }
-
-  private static JsonObject subscribeFrame() {
-    JsonObject frame = new JsonObject();
-    frame.addProperty("type", "subscribe");
-    return frame;
+  private static Session open(FakeBroker broker, Credit credit) {
+    OkHttpClient http = new OkHttpClient();
+    return new Connector(new Brokers(Brokers.parse(broker.urls()), http), http).open(Frames.object("type", "subscribe"), credit);
   }
 }
