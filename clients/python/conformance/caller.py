@@ -24,6 +24,16 @@ async def handle(record: GroupRecord) -> None:
     say(f"record {record.offset}")
 
 
+async def follow(client: SynodClient, feed: str) -> None:
+    topic, key = feed.split("/")
+    try:
+        async with client.subscribe(topic, selection=Selection(key=key)) as records:
+            async for record in records:
+                say(f"record {record.offset}")
+    except SynodProblem as problem:
+        say(f"failed {key} {problem.code}")
+
+
 async def main(urls: str, topic: str, action: str) -> None:
     key = os.getenv("RECORD_KEY")
     ask = token if "TOKENS" in os.environ else None
@@ -44,6 +54,8 @@ async def main(urls: str, topic: str, action: str) -> None:
             async with client.subscribe(topic, selection=Selection(key=key)) as records:
                 async for record in records:
                     say(f"record {record.offset}")
+        elif action == "follow":
+            await asyncio.gather(*(follow(client, feed) for feed in os.environ["FEEDS"].split(",")))
         elif action == "feed":
             while line := await asyncio.to_thread(sys.stdin.readline):
                 [receipt] = await client.produce(topic, [NewRecord.text(line.strip())])

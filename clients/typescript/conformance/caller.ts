@@ -12,6 +12,7 @@ const {
   KEY_FILE: keyFile,
   TOKENS,
   COUNT = '1',
+  FEEDS = '',
 } = process.env
 const keyed = process.env['RECORD_KEY'] === undefined ? {} : { key: process.env['RECORD_KEY'] }
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
@@ -22,6 +23,16 @@ async function token(): Promise<string> {
   const line = String((await lines.next()).value)
   if (line === 'throw') throw new Error('boom')
   return line
+}
+
+async function follow(client: ReturnType<typeof createSynodClient>, feed: string): Promise<void> {
+  const [name = '', key = ''] = feed.split('/')
+  try {
+    for await (const { offset } of client.subscribe(name, { key })) say(`record ${offset}`)
+  } catch (error) {
+    if (!(error instanceof SynodProblem)) throw error
+    say(`failed ${key} ${error.code}`)
+  }
 }
 
 try {
@@ -39,6 +50,7 @@ try {
   if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
   else if (action === 'subscribe')
     for await (const { offset } of client.subscribe(topic, keyed)) say(`record ${offset}`)
+  else if (action === 'follow') await Promise.all(FEEDS.split(',').map((feed) => follow(client, feed)))
   else if (action === 'feed')
     for await (const text of lines) say(`record ${(await client.produce(topic, [{ text }]))[0]!.offset}`)
   else if (action === 'token') {

@@ -30,6 +30,12 @@ const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void
   'access-record-key': recordKeyGrant,
   'access-ca': unknownCa,
   'access-revoked': revoked,
+  'access-replaced': replacedKey,
+  'access-garbage': garbageToken,
+  'access-new-grant': newGrant,
+  'access-other-key': grantOfOtherKey,
+  'access-one-socket': oneSocket,
+  'access-invalid': invalidSubscription,
   'access-token': createToken,
   'access-certificate': clientCertificate,
   'access-redirect': redirect,
@@ -210,15 +216,99 @@ async function expired(scene: AccessScene): Promise<void> {
 async function revoked(scene: AccessScene): Promise<void> {
   const owner = await scene.createApiKey()
   await scene.store()
-  const readers = [
-    scene.start('subscribe', { token: () => scene.token(owner, HOUR_MS) }),
-    scene.start('work', owner),
-  ]
+  const readers = [scene.start('subscribe', { key: scene.token(owner, HOUR_MS) }), scene.start('work', owner)]
   await each(readers, (reader) => reader.receives(1))
   await scene.admin(`DELETE /v1/api-keys/${owner.id}`)
   await scene.store()
   await each(readers, (reader) => reader.ends('unauthenticated'))
-  assert.deepEqual([...readers.map(({ offsets }) => offsets), readers[0]!.tokenCalls], [[0], [0], 1])
+  assert.deepEqual(
+    readers.map(({ offsets }) => offsets),
+    [[0], [0]],
+  )
+}
+
+async function replacedKey(scene: AccessScene): Promise<void> {
+  let owner = await scene.createApiKey()
+  const readers = READERS.map((action) => scene.start(action, { token: () => scene.token(owner, HOUR_MS) }))
+  await scene.store()
+  await each(readers, (reader) => reader.receives(1))
+  // The worker would get the record again if the revocation came before its ack.
+  await within(PATIENCE_MS, async () => {
+    const { lag } = (await scene.admin(`GET /v1/topics/${scene.topic}/groups/g`)) as { lag: number }
+    assert.equal(lag, 0)
+  })
+  await scene.admin(`DELETE /v1/api-keys/${owner.id}`)
+  await scene.store()
+  await each(readers, async (reader) => {
+    await within(PATIENCE_MS, () => assert.ok(reader.tokenCalls >= 3, 'A reader has stopped asking.'))
+    await reader.logs(/still trying/)
+    assert.deepEqual(reader.offsets, [0])
+  })
+  owner = await scene.createApiKey()
+  await each(readers, (reader) => reader.receives(2))
+}
+
+async function garbageToken(scene: AccessScene): Promise<void> {
+  const valid = scene.token(await scene.createApiKey(), HOUR_MS)
+  const garbage = ['{"error":"unavailable"}', '<h1>Bad Gateway</h1>', 'throw']
+  const producer = scene.start('produce', { token: (call) => (call === 1 ? garbage[0]! : valid), count: 2 })
+  const hopeless = scene.start('produce', { token: () => garbage[0]! })
+  await Promise.all([producer.ends(), hopeless.ends('unauthenticated')])
+  assert.deepEqual([producer.tokenCalls, hopeless.tokenCalls], [2, 2])
+  await each(READERS, (action) =>
+    scene.start(action, { token: (call) => garbage[call - 1] ?? valid }).receives(2),
+  )
+}
+
+/** Stores a record for each key in turn, and waits until the follower has it. */
+async function passEach(scene: AccessScene, follower: Caller, keys: readonly string[]): Promise<void> {
+  for (const recordKey of keys) {
+    await scene.store(recordKey)
+    await follower.receives(scene.storedCount)
+  }
+}
+
+async function newGrant(scene: AccessScene): Promise<void> {
+  const owner = await scene.createApiKey()
+  const feeds = ['ada', 'bob', 'eve'].map((name) => `${scene.topic}/${name}`)
+  const grants = feeds.map((feed) => `read:${feed}`)
+  const widened = (later: readonly string[]) => (call: number) =>
+    scene.token(owner, HOUR_MS, call === 1 ? grants.slice(0, 1) : later)
+  const proxy = await scene.countingProxy()
+  const follower = scene.start('follow', { url: proxy.url, feeds, token: widened(grants.slice(0, 2)) })
+  await follower.logs(/failed eve forbidden/)
+  await passEach(scene, follower, ['ada', 'bob'])
+  assert.equal(proxy.connectionCount, 1, 'A refusal made the client reconnect.')
+  assert.ok(follower.tokenCalls <= 3, 'A refusal made the client ask for more than one token.')
+  await scene.start('produce', { token: widened(scene.grants) }).ends()
+  await scene.start('work', { token: widened(scene.grants) }).receives(3)
+}
+
+/** A socket cannot change its API key, so the new grant needs another socket. */
+async function grantOfOtherKey(scene: AccessScene): Promise<void> {
+  const keys = ['ada', 'bob']
+  const [narrow, wide] = [await scene.createApiKey([`read:${scene.topic}/ada`]), await scene.createApiKey()]
+  const token = (call: number) => scene.token(call === 1 ? narrow : wide, HOUR_MS)
+  const follower = scene.start('follow', { feeds: keys.map((name) => `${scene.topic}/${name}`), token })
+  await passEach(scene, follower, [...keys, ...keys])
+}
+
+async function oneSocket(scene: AccessScene): Promise<void> {
+  const owner = await scene.createApiKey(scene.grants, { streams: 5 })
+  const keys = Array.from({ length: 8 }, (_, room) => `room-${room}`)
+  const feeds = keys.map((name) => `${scene.topic}/${name}`)
+  const proxy = await scene.countingProxy()
+  const follower = scene.start('follow', { url: proxy.url, feeds, token: () => scene.token(owner, HOUR_MS) })
+  await passEach(scene, follower, keys)
+  assert.deepEqual([proxy.connectionCount, follower.tokenCalls], [1, 1])
+}
+
+/** The broker closes the whole socket for an invalid frame, and does not say which one it was. */
+async function invalidSubscription(scene: AccessScene): Promise<void> {
+  const feeds = [`${scene.topic}/ada`, 'not a name/eve', `${scene.topic}/bob`]
+  const follower = scene.start('follow', { ...(await scene.createApiKey()), feeds })
+  await follower.logs(/failed eve invalid-field/)
+  await passEach(scene, follower, ['ada', 'bob'])
 }
 
 /** The bucket holds five requests. Three attempts with the usual backoff would end before it admits another. */

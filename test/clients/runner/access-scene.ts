@@ -66,8 +66,13 @@ export class AccessScene {
   }
 
   /** Signed here, so that its lifetime may be negative. */
-  token({ id }: TestKey, expiresInMs: number): string {
-    return signToken(this.#secret, { kind: 'token', keyId: id, expiresAtMs: Date.now() + expiresInMs })
+  token({ id }: TestKey, expiresInMs: number, grants?: readonly string[]): string {
+    return signToken(this.#secret, {
+      kind: 'token',
+      keyId: id,
+      grants,
+      expiresAtMs: Date.now() + expiresInMs,
+    })
   }
 
   async issueCertificate(
@@ -80,8 +85,8 @@ export class AccessScene {
     return { certFile: `${path}.pem`, keyFile: `${path}.key` }
   }
 
-  async store(): Promise<void> {
-    await this.admin(`POST /v1/topics/${this.topic}/records`, {})
+  async store(key?: string): Promise<void> {
+    await this.admin(`POST /v1/topics/${this.topic}/records${key === undefined ? '' : `?key=${key}`}`, {})
     this.storedCount++
   }
 

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { within } from '../../support/eventually.ts'
 import { PATIENCE_MS } from './group-worker.ts'
 
-export type Action = 'produce' | 'feed' | 'subscribe' | 'work' | 'token'
+export type Action = 'produce' | 'feed' | 'subscribe' | 'follow' | 'work' | 'token'
 
 export interface CallerOptions {
   /** One URL, or several with commas between them. */
@@ -19,6 +19,8 @@ export interface CallerOptions {
   readonly count?: number
   /** The key that `produce` writes and `subscribe` selects. */
   readonly recordKey?: string
+  /** The subscriptions of `follow`, each as `TOPIC/KEY`. */
+  readonly feeds?: readonly string[]
 }
 
 /** A client process of any language. See "The caller" in clients/CONFORMANCE-ACCESS.md. */
@@ -34,7 +36,7 @@ export class Caller {
   #isClosed = false
 
   constructor(program: string, topic: string, action: Action, options: CallerOptions) {
-    const { url, caFile, certFile, keyFile, key, token, count, recordKey } = options
+    const { url, caFile, certFile, keyFile, key, token, count, recordKey, feeds } = options
     const variables = {
       KEY: key,
       CA_FILE: caFile,
@@ -42,6 +44,7 @@ export class Caller {
       KEY_FILE: keyFile,
       TOKENS: token === undefined ? undefined : '1',
       RECORD_KEY: recordKey,
+      FEEDS: feeds?.join(),
       COUNT: count?.toString(),
     }
     this.#child = spawn('sh', [program, 'caller', url, topic, action], {
