@@ -153,3 +153,15 @@ test('a lost index row fails only the reads that need it', async () => {
   await assert.rejects(slotsAt(33), DamagedIndexError)
   await assert.rejects(bodiesOf(store, 33, 40), DamagedEntryError)
 })
+
+test('large entries that share a journal record load it once, but a check for damage reads the disk', async (t) => {
+  const { disk, store, log } = await open(3)
+  const large = bodies(4, 3, 'x'.repeat(400_000))
+  await persist(store, GROUP, log.write(4, large))
+  // The mock holds the results, so the garbage collector cannot take the record.
+  const { mock } = t.mock.method(disk.journal, 'getMany')
+  for (const at of [6, 5, 4]) assert.deepEqual(await bodiesOf(store, at, at), [large[at - 4]])
+  assert.equal(mock.callCount(), 1)
+  await store.readSlots(GROUP, { from: slot(4), to: slot(4), bytesMax: 1 })
+  assert.equal(mock.callCount(), 2)
+})

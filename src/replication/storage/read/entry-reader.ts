@@ -16,6 +16,31 @@ export interface LogSource {
   readonly index: LogIndex
   readonly log: GroupLog
   readonly kept?: KeptRows<RunSlice> | undefined
+  readonly large?: LargeRecords | undefined
+}
+
+const LARGE = { bytesMin: 1024 * 1024, countMax: 32 }
+
+/**
+ * Remembers large journal records of which a read needed only some entries. Entries that were written together share a record, and a reader
+ * that takes them one by one would load and decompress all of it for each. The references are weak, so they need no budget.
+ */
+export class LargeRecords {
+  readonly #byLsn = new Map<number, WeakRef<Uint8Array>>()
+
+  find({ run }: RunSlice): Uint8Array | undefined {
+    return this.#byLsn.get(run.lsn)?.deref()
+  }
+
+  note({ run, first, last }: RunSlice, { value, entries }: PersistRecord): void {
+    if (value.length < LARGE.bytesMin || last - first + 1 === entries.length) return
+    const [oldest] = this.#byLsn.set(run.lsn, new WeakRef(value)).keys()
+    if (this.#byLsn.size > LARGE.countMax) this.#byLsn.delete(oldest!)
+  }
+
+  clear(): void {
+    this.#byLsn.clear()
+  }
 }
 
 /** An entry, or the index's description of it if it is damaged. */
@@ -31,13 +56,20 @@ export function isDamaged(read: ReadSlot): read is DamagedEntry {
  * because the index also holds the group's current ballots. Throws if the index itself may be wrong.
  */
 export async function readSlots(source: LogSource, range: SlotRange): Promise<readonly ReadSlot[]> {
-  const { journal, index, log } = source
+  const { journal, index, log, large } = source
   const slices = await locate(index, log, range, source.kept)
   const keys = slices.map((slice) => recordKey(slice.run.lsn))
-  const values = await readValues(journal, keys)
+  const known = slices.map((slice) => large?.find(slice))
+  const loaded = (
+    await readValues(
+      journal,
+      keys.filter((_, at) => known[at] === undefined),
+    )
+  ).values()
   const read: ReadSlot[] = []
   for (const [at, slice] of slices.entries()) {
-    const record = recordOf(log.group, slice, keys[at], values[at])
+    const record = recordOf(log.group, slice, keys[at], known[at] ?? loaded.next().value)
+    if (record !== undefined) large?.note(slice, record)
     for (let slot = slice.first; slot <= slice.last; slot++) {
       const before = read.at(-1)
       const entry = record === undefined ? undefined : verifiedEntry(record, slice, slot, before)

@@ -11,7 +11,7 @@ import { recordKey } from '../keys.ts'
 import type { DamageReport, BatchLocation } from '../log-store.ts'
 import type { StoreOptions } from '../options.ts'
 import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-errors.ts'
-import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
+import { isDamaged, LargeRecords, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
 import { KeptRows } from './kept-rows.ts'
 import { findTime, readLocations } from './location-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
@@ -25,6 +25,7 @@ export abstract class StoreReader {
   protected isRecovered = false
   readonly #journal: KeyValue
   readonly #onDamaged: StoreOptions['onDamaged']
+  readonly #largeRecords = new LargeRecords()
   readonly #keptRuns = new KeptRows<RunSlice>(({ last }) => last + 1)
   readonly #keptLocations = new KeptRows<BatchLocation>(
     ({ baseOffset, recordCount }) => baseOffset + recordCount,
@@ -109,10 +110,13 @@ export abstract class StoreReader {
       const firstSlot = firstSlotOf(log)
       if (range.from < firstSlot) throw new TrimmedSlotError(group, firstSlot)
       const { cutLsn } = log
-      const slots = await readSlots({ journal: this.#journal, index: this.index, log, kept }, range)
+      // A check for damage keeps nothing, because it must see the disk.
+      const large = kept && this.#largeRecords
+      const slots = await readSlots({ journal: this.#journal, index: this.index, log, kept, large }, range)
       const damaged = slots.filter(isDamaged)
       const [first] = damaged
       if (first === undefined) return slots
+      this.#largeRecords.clear()
       if (log.cutLsn !== cutLsn) throw new DamagedEntryError(group, first.slot, 'it was replaced meanwhile')
       if (firstSlotOf(log) !== firstSlot) throw new TrimmedSlotError(group, firstSlotOf(log))
       this.#report({ group, entries: damaged, isStateLost: false })
