@@ -2732,6 +2732,9 @@ components:
         until:
           type: string
           description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+        olderMayExist:
+          type: boolean
+          description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
         mode:
           $ref: "#/components/schemas/GroupMode"
         member:

@@ -1015,6 +1015,9 @@ components:
         until:
           type: string
           description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+        olderMayExist:
+          type: boolean
+          description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
         mode:
           $ref: "#/components/schemas/GroupMode"
         member:
@@ -4021,6 +4024,9 @@ components:
           maximum: 9007199254740991
           description: "With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor."
           format: int64
+        olderMayExist:
+          type: boolean
+          description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
         upToDate:
           type: boolean
           description: There was nothing more to read.
@@ -4116,6 +4122,9 @@ components:
           maximum: 9007199254740991
           description: "With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor."
           format: int64
+        olderMayExist:
+          type: boolean
+          description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
         upToDate:
           type: boolean
           description: There was nothing more to read in any partition.
@@ -7815,6 +7824,12 @@ components:
         description: "`key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them."
       required: false
       description: "`key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them."
+    Synod-Older-May-Exist:
+      schema:
+        type: string
+        description: "`true` if `from=-N` with a selection stopped searching before it had N matches."
+      required: false
+      description: "`true` if `from=-N` with a selection stopped searching before it had N matches."
     Synod-Lost:
       schema:
         type: string
@@ -9556,6 +9571,9 @@ paths:
       responses:
         "200":
           description: The records.
+          headers:
+            Synod-Older-May-Exist:
+              $ref: "#/components/headers/Synod-Older-May-Exist"
           content:
             application/x-ndjson:
               schema:
@@ -9574,7 +9592,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, as server-sent events
-      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9625,6 +9643,9 @@ paths:
       responses:
         "200":
           description: The events.
+          headers:
+            Synod-Older-May-Exist:
+              $ref: "#/components/headers/Synod-Older-May-Exist"
           content:
             text/event-stream:
               schema:
@@ -9737,6 +9758,9 @@ paths:
       responses:
         "101":
           description: The connection is upgraded to WebSocket.
+          headers:
+            Synod-Older-May-Exist:
+              $ref: "#/components/headers/Synod-Older-May-Exist"
         "307":
           description: Another broker leads all partitions of the request.
           headers:

@@ -37,7 +37,7 @@ export const ERRORS = {
   'search-too-long': permanent({
     title: 'The last matching records are too far back',
     cause:
-      'With a selection, `from=-N` scans backwards until it has N matches in each partition. It gives up after 256 MiB.',
+      'With a selection, `until=-N` scans backwards until it has N matches in each partition. It gives up after about a second, or 256 MiB.',
     hint: 'Read pages with order=newest, which continue at a cursor. To find keys without a scan, turn on `keyIndex`.',
   }),
   'offset-trimmed': permanent({

@@ -3524,8 +3524,11 @@ type Page struct {
 	LogStart *int64 `json:"logStart,omitempty"`
 
 	// NextOffset Where the next page begins. With `order=newest`, that page has the records below it.
-	NextOffset int64          `json:"nextOffset"`
-	Records    []StoredRecord `json:"records"`
+	NextOffset int64 `json:"nextOffset"`
+
+	// OlderMayExist True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
+	OlderMayExist *bool          `json:"olderMayExist,omitempty"`
+	Records       []StoredRecord `json:"records"`
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
@@ -4552,8 +4555,11 @@ type TopicPage struct {
 	Cursor string `json:"cursor"`
 
 	// End The reader has got everything: all records before its `until`, or all records of a `closed` topic.
-	End     *EndReason     `json:"end,omitempty"`
-	Records []StoredRecord `json:"records"`
+	End *EndReason `json:"end,omitempty"`
+
+	// OlderMayExist True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
+	OlderMayExist *bool          `json:"olderMayExist,omitempty"`
+	Records       []StoredRecord `json:"records"`
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
@@ -6794,7 +6800,7 @@ type ClientInterface interface {
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -8248,7 +8254,7 @@ func (c *Client) EraseRecords(ctx context.Context, topic TopicPath, body EraseRe
 
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -16236,7 +16242,7 @@ type ClientWithResponsesInterface interface {
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18835,6 +18841,11 @@ func (r EraseRecordsResponse) ContentType() string {
 	return ""
 }
 
+// FollowEventsResponse200Headers the declared response headers of an HTTP 200 response for FollowEvents
+type FollowEventsResponse200Headers struct {
+	SynodOlderMayExist *string
+}
+
 // FollowEventsResponse307Headers the declared response headers of an HTTP 307 response for FollowEvents
 type FollowEventsResponse307Headers struct {
 	Location string
@@ -18845,6 +18856,8 @@ type FollowEventsResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *FollowEventsResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *FollowEventsResponse307Headers
 }
@@ -20527,6 +20540,11 @@ func (r RunScheduleResponse) ContentType() string {
 	return ""
 }
 
+// StreamTopicResponse200Headers the declared response headers of an HTTP 200 response for StreamTopic
+type StreamTopicResponse200Headers struct {
+	SynodOlderMayExist *string
+}
+
 // StreamTopicResponse307Headers the declared response headers of an HTTP 307 response for StreamTopic
 type StreamTopicResponse307Headers struct {
 	Location string
@@ -20537,6 +20555,8 @@ type StreamTopicResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *StreamTopicResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *StreamTopicResponse307Headers
 }
@@ -22121,7 +22141,7 @@ func (c *ClientWithResponses) EraseRecordsWithResponse(ctx context.Context, topi
 
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -24659,6 +24679,16 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 	}
 
 	switch {
+	case rsp.StatusCode == 200:
+		var headers FollowEventsResponse200Headers
+		if values := rsp.Header.Values("Synod-Older-May-Exist"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Older-May-Exist", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodOlderMayExist = &value
+		}
+		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers FollowEventsResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -26270,6 +26300,16 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 	}
 
 	switch {
+	case rsp.StatusCode == 200:
+		var headers StreamTopicResponse200Headers
+		if values := rsp.Header.Values("Synod-Older-May-Exist"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Older-May-Exist", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodOlderMayExist = &value
+		}
+		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers StreamTopicResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {

@@ -127,6 +127,7 @@ export class Reader {
         if (frame.type === 'complete') return
         this.#cursor = frame.cursor
         this.startCursor ??= frame.cursor
+        if (frame.type === 'subscribed') this.#passOthers(frame.positions)
         if (frame.type === 'records') this.#receive(frame.records, frame.position)
         else if (frame.type === 'reset') this.#moveTo(frame.resumeFrom, 'trimmed')
         else this.#moveTo(frame.positions, 'from' in start ? 'skipped' : 'trimmed')
@@ -134,12 +135,22 @@ export class Reader {
     )
   }
 
+  /** The broker reads only the partitions that can hold an indexed key, so the others count as read up to their ends. */
+  #passOthers(positions: Positions): void {
+    const read = new Set(positions.map(({ partition }) => partition))
+    for (const [partition, end] of this.#ends!) {
+      if (read.has(partition)) continue
+      this.#next.set(partition, Math.max(end, this.#next.get(partition) ?? 0))
+      if (this.total === undefined) this.startSum += end
+    }
+  }
+
   #moveTo(positions: Positions, gap: GapRow['gap']): void {
     const count = this.total === undefined ? 0 : this.#distanceTo(positions)
     for (const { partition, nextOffset } of positions)
       this.#next.set(partition, Math.max(nextOffset, this.#next.get(partition) ?? 0))
     if (this.total === undefined)
-      this.startSum = positions.reduce((sum, { nextOffset }) => sum + nextOffset, 0)
+      this.startSum += positions.reduce((sum, { nextOffset }) => sum + nextOffset, 0)
     this.total ??= this.#distanceTo(
       [...(this.#ends ?? [])].map(([partition, nextOffset]) => ({ partition, nextOffset })),
     )

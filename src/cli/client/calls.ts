@@ -171,7 +171,7 @@ export function fetchPartitionPage(
   selection: SelectionOptions | undefined,
 ) {
   const params = { path, query: { ...range, ...selection } }
-  return pageWithLines<{ nextOffset: number; cursor: string }>(
+  return pageWithLines<{ nextOffset: number; cursor: string; olderMayExist?: boolean }>(
     api.GET('/v1/topics/{topic}/partitions/{partition}/records', { params, parseAs: 'text' }),
   )
 }

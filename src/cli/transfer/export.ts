@@ -81,6 +81,14 @@ async function planExport(topic: Schemas['Topic'], options: ExportOptions): Prom
         { from: position, limit: 1 },
         selection,
       )
+      if (page.olderMayExist === true)
+        throw new CommandError(
+          EXIT.refused,
+          `The broker stopped searching partition ${partition} before it had the last ${position.slice(1)} matches.`,
+          {
+            hint: `Name a time or an offset instead of ${position}.`,
+          },
+        )
       return page.lines[0]?.record.offset ?? page.nextOffset
     }
     const listed = parseOffsets(position)

@@ -185,6 +185,7 @@ function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): 
         traffic.read(request.topic.name, part.batch.recordCount, part.batch.byteLength)
       return part
     },
+    partitionsWithMisplacedKeys: (topic) => keys.partitionsWithMisplacedKeys(topic),
   }
 }
 

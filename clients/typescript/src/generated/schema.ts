@@ -373,7 +373,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, as server-sent events
-         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["followEvents"];
         put?: never;
@@ -1838,6 +1838,8 @@ export interface components {
             cursor?: string;
             /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
             until?: string;
+            /** @description True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`. */
+            olderMayExist?: boolean;
             mode?: components["schemas"]["GroupMode"];
             /**
              * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
@@ -3787,6 +3789,8 @@ export interface components {
              * @description With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
              */
             scanned?: number;
+            /** @description True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`. */
+            olderMayExist?: boolean;
             /** @description There was nothing more to read. */
             upToDate: boolean;
             end?: components["schemas"]["EndReason"];
@@ -3856,6 +3860,8 @@ export interface components {
              * @description With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
              */
             scanned?: number;
+            /** @description True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`. */
+            olderMayExist?: boolean;
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
             end?: components["schemas"]["EndReason"];
@@ -5949,6 +5955,8 @@ export interface components {
         "Record-Headers-Base64": string;
         /** @description `key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them. */
         "Record-Omitted": string;
+        /** @description `true` if `from=-N` with a selection stopped searching before it had N matches. */
+        "Synod-Older-May-Exist": string;
         /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
         "Synod-Lost": string;
         /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
@@ -7256,6 +7264,7 @@ export interface operations {
             /** @description The records. */
             200: {
                 headers: {
+                    "Synod-Older-May-Exist": components["headers"]["Synod-Older-May-Exist"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7316,6 +7325,7 @@ export interface operations {
             /** @description The events. */
             200: {
                 headers: {
+                    "Synod-Older-May-Exist": components["headers"]["Synod-Older-May-Exist"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7391,6 +7401,7 @@ export interface operations {
             /** @description The connection is upgraded to WebSocket. */
             101: {
                 headers: {
+                    "Synod-Older-May-Exist": components["headers"]["Synod-Older-May-Exist"];
                     [name: string]: unknown;
                 };
                 content?: never;

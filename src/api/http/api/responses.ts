@@ -80,6 +80,15 @@ export function textResponse<Type extends string>(description: string, type: Typ
   return { description, content }
 }
 
+/** Tells a stream's reader what `olderMayExist` tells that of a page. */
+export const OLDER_HEADER = 'Synod-Older-May-Exist'
+export const startHeaders = z.object({
+  [OLDER_HEADER]: z
+    .string()
+    .optional()
+    .describe('`true` if `from=-N` with a selection stopped searching before it had N matches.'),
+})
+
 export const bytesSchema = z.string().openapi({ format: 'binary' })
 
 /** A response with one JSON value per line. Generated clients can read this content type only as bytes. */

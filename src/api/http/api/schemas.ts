@@ -245,6 +245,13 @@ const scanned = count(
   'With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.',
 ).optional()
 
+export const olderMayExist = z
+  .boolean()
+  .optional()
+  .describe(
+    'True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.',
+  )
+
 export const endReasonSchema = z.enum(END_REASONS).openapi('EndReason', {
   description:
     'The reader has got everything: all records before its `until`, or all records of a `closed` topic.',
@@ -265,6 +272,7 @@ export const pageSchema = z
     ).optional(),
     logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
     scanned,
+    olderMayExist,
     upToDate: z.boolean().describe('There was nothing more to read.'),
     end: endReasonSchema.optional(),
     until: fixedUntilSchema,
@@ -276,6 +284,7 @@ export const topicPageSchema = z
   .object({
     records: z.array(recordSchema),
     scanned,
+    olderMayExist,
     upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
     end: endReasonSchema.optional(),
     until: fixedUntilSchema,

@@ -268,9 +268,10 @@ function sendPage(
   headers: OutgoingHttpHeaders = {},
 ): void {
   const scanned = page.scanned === undefined ? '' : `"scanned":${page.scanned},`
+  const older = page.olderMayExist ? '"olderMayExist":true,' : ''
   const end = page.end === undefined ? '' : `"end":"${page.end}",`
   const fixed = page.until === undefined ? '' : `"until":"${page.until}",`
-  const body = `{"records":[${page.items.join(',')}],${members}${scanned}"upToDate":${page.upToDate},${end}${fixed}"cursor":"${page.cursor}"}`
+  const body = `{"records":[${page.items.join(',')}],${members}${scanned}${older}"upToDate":${page.upToDate},${end}${fixed}"cursor":"${page.cursor}"}`
   reserveUntilSent(exchange, body.length)
   sendJson(exchange.outgoing, 200, body, headers)
 }

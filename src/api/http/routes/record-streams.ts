@@ -19,9 +19,11 @@ import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { followShape, freshnessOf, readAfter, targetRequest, ticket, topicParams } from '../api/parameters.ts'
 import {
   linesResponse,
+  OLDER_HEADER,
   PARTITION_MISSING,
   READ_CODES,
   redirectResponse,
+  startHeaders,
   textResponse,
 } from '../api/responses.ts'
 import type { Problem } from '../problem.ts'
@@ -58,7 +60,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         query: z.object(followShape),
       },
       responses: {
-        200: linesResponse('The records.'),
+        200: { ...linesResponse('The records.'), headers: startHeaders },
         307: redirectResponse,
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
@@ -89,7 +91,8 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         '`lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` ' +
         'event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always ' +
         'reported that way, with status 200, because any other status stops an EventSource permanently. At `until`, or after ' +
-        'the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`.',
+        'the last record of a closed topic, an `end` event has `end` (an `EndReason`) and `cursor`. If `from=-N` with a ' +
+        'selection stopped searching before it had N matches, an `older` event with `olderMayExist` and `cursor` comes first.',
       request: {
         params: topicParams,
         headers: readAfter.extend({
@@ -111,7 +114,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         }),
       },
       responses: {
-        200: textResponse('The events.', 'text/event-stream'),
+        200: { ...textResponse('The events.', 'text/event-stream'), headers: startHeaders },
         204: { description: 'The last event was `end`. This status stops an EventSource.' },
         307: redirectResponse,
       },
@@ -159,6 +162,8 @@ interface StreamFormat {
   readonly heartbeat: string
   /** The text to send when the stream starts, and after it skips trimmed records. If a format has none, a trim ends the stream. */
   readonly opening?: (subscription: TopicSubscription, reset: ReadReset | undefined) => string
+  /** The text that says that older matches may exist, for clients that cannot read headers. */
+  readonly older?: (cursor: string) => string
   /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
   readonly pieces: (subscription: TopicSubscription, chunk: Chunk) => Iterable<Buffer | string>
   /** The last text of a complete stream. */
@@ -191,6 +196,7 @@ const EVENTS: StreamFormat = {
     const data = { ...reset, detail: resetDetail(reset), resumeFrom: positionList(positions), cursor }
     return `id: ${eventId(subscription)}\nevent: reset\ndata: ${jsonLine(data)}\n`
   },
+  older: (cursor) => `event: older\ndata: ${jsonLine({ olderMayExist: true, cursor })}\n`,
   *pieces(subscription, chunk) {
     const { partition } = chunk
     const records = recordsOf(chunk)
@@ -243,9 +249,11 @@ async function streamRecords(exchange: Exchange, start: ReadStart, format: Strea
     if (!outgoing.destroyed && !outgoing.writableNeedDrain) outgoing.write(format.heartbeat)
   })
   try {
+    if (start.olderMayExist) outgoing.setHeader(OLDER_HEADER, 'true')
     outgoing.writeHead(200, streamHeaders(format.type))
     if (format.opening === undefined) outgoing.flushHeaders()
     else outgoing.write(format.opening(subscription, start.reset))
+    if (start.olderMayExist && format.older) outgoing.write(format.older(subscription.cursor))
     heartbeat.start()
     while (incoming.method !== 'HEAD' && !isOver()) {
       let chunk: Chunk | undefined

@@ -14,6 +14,7 @@ const EXPOSED = [
   'Synod-Broker',
   'Synod-Cluster',
   'Synod-Leader',
+  'Synod-Older-May-Exist',
   'Synod-Delivery',
   'Synod-Attempt',
   'Synod-Lease-Ms',

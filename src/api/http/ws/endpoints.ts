@@ -6,7 +6,7 @@ import { hintUrl, type Caller } from '../../service/caller.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { groupModeSchema, groupNameSchema, memberNameSchema } from '../api/group-schemas.ts'
 import { followShape, integerParameter, readAfter, ticket, topicParams } from '../api/parameters.ts'
-import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
+import { PARTITION_MISSING, READ_CODES, redirectResponse, startHeaders } from '../api/responses.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
 
 export const SUBSCRIBE_ROUTE = {
@@ -54,7 +54,7 @@ export const SUBSCRIBE_ROUTE = {
     }),
   },
   responses: {
-    101: { description: 'The connection is upgraded to WebSocket.' },
+    101: { description: 'The connection is upgraded to WebSocket.', headers: startHeaders },
     307: redirectResponse,
   },
   problems: [

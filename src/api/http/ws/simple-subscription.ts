@@ -9,6 +9,7 @@ import { CREDIT_MAX } from '../../service/read/credit.ts'
 import { findTarget, resolveStart, type ReadStart } from '../../service/read/start.ts'
 import { TopicSubscription } from '../../service/read/subscription.ts'
 import { freshnessOf, selectionIn, targetRequest } from '../api/parameters.ts'
+import { OLDER_HEADER } from '../api/responses.ts'
 import { inputReader, listNamesOf, queryNamesOf, type RouteInput } from '../api/validation.ts'
 import type { RequestContext } from '../server/context.ts'
 import { describeError, reportSafely } from '../server/rejection.ts'
@@ -58,12 +59,14 @@ export class LeaderRedirect extends Error {
 
 /**
  * Validates the handshake, and looks up the topic and the start position or group. Returns a function that creates the subscription; no
- * resources are held until then. Throws for invalid parameters or a failed lookup, and LeaderRedirect to redirect.
+ * resources are held until then. Throws for invalid parameters or a failed lookup, and LeaderRedirect to redirect. It may add to
+ * `responseHeaders`.
  */
 export async function prepareSubscription(
   context: RequestContext,
   topicName: string,
   requestHeaders: IncomingHttpHeaders,
+  responseHeaders: Record<string, string>,
 ): Promise<(connection: WebSocketConnection) => ServedSocket> {
   const { query, headers } = readInput(
     [topicName],
@@ -83,6 +86,7 @@ export async function prepareSubscription(
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
   const start = await resolveStart(context, target, freshnessOf(query, headers))
+  if (start.olderMayExist) responseHeaders[OLDER_HEADER] = 'true'
   return (connection) => new SimpleSubscription(context, connection, topicSource(context, start, style))
 }
 

@@ -27,7 +27,7 @@ interface Handshake {
   readonly request: IncomingMessage
   readonly head: Buffer
   readonly context: RequestContext
-  readonly headers: Readonly<Record<string, string>>
+  readonly headers: Record<string, string>
 }
 
 /** Creates the session or subscription that serves a socket, once its handshake is validated. */
@@ -98,7 +98,9 @@ export class UpgradeHandler {
     const topic = topicOf(context.path)
     const need = subscribeNeed(topic, new URLSearchParams(context.search).get('group') ?? undefined)
     await admitRequest(context, request, { need, limit: 'streams', audit: 'secret-use' })
-    await this.#accept(handshake, this.#simple, () => prepareSubscription(context, topic, request.headers))
+    await this.#accept(handshake, this.#simple, () =>
+      prepareSubscription(context, topic, request.headers, handshake.headers),
+    )
   }
 
   /** Runs the remaining checks in `prepare`, then sends the 101 response and starts serving the socket. */

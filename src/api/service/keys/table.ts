@@ -101,7 +101,7 @@ function positionOf(token: string, topic: Topic): TablePosition {
     if (!hasCode(error, 'history-lost') && !hasCode(error, 'topic-deleted')) throw error
     throw new SynodError(error.code, error.message, { hint })
   }
-  if (cursor?.isWholeTopic !== true || cursor.positions.size !== topic.partitions.length)
+  if (cursor?.isWholeTopic !== true || cursor.isSparse || cursor.positions.size !== topic.partitions.length)
     throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token of this table.`, {
       hint,
     })

@@ -11,6 +11,8 @@ export interface Cursor {
   readonly term: string
   /** If true, partitions that are added later are read too, from their first record. */
   readonly isWholeTopic: boolean
+  /** A read of the whole topic has left out partitions that cannot hold its keys. Those that have no position are entirely unread. */
+  readonly isSparse?: true
   /** The next offset of each partition. */
   readonly positions: ReadonlyMap<number, number>
   /** The partition that the next page reads first, so that a busy partition cannot starve the others. */
@@ -22,24 +24,26 @@ export const CURSOR_TEXT_MAX = 8_192
 
 const VERSION = 1
 const WHOLE = 1
+const SPARSE = 2
 const PARTITIONS_MAX = 1_000
 const CHECK_BYTES = 4
 const BASE64URL = /^[A-Za-z0-9_-]+$/
 
 /**
  * Layout, in base64url so that it needs no escaping in a URL:
- * - version, flags, length of the term's id (1 byte each), that id
+ * - version, kind, length of the term's id (1 byte each), that id
  * - partition count, first partition (2 bytes each)
- * - length of the partition bitmap (1 byte), bitmap (empty for a whole topic)
+ * - length of the partition bitmap (1 byte), bitmap (empty for a whole topic, unless the cursor is sparse)
  * - smallest offset (7 bytes), width of a delta (1 byte), each partition's delta to the smallest offset
  * - crc32 of all the above
  */
-export function encodeCursor({ term, isWholeTopic, positions, firstPartition }: Cursor): string {
+export function encodeCursor({ term, isWholeTopic, isSparse, positions, firstPartition }: Cursor): string {
+  const kind = isSparse ? SPARSE : isWholeTopic ? WHOLE : 0
   const partitions = [...positions.keys()].sort((left, right) => left - right)
   const last = partitions.at(-1)
   invariant(last !== undefined && last < PARTITIONS_MAX, 'A cursor has 1 to PARTITIONS_MAX positions.')
   invariant(
-    !isWholeTopic || last === partitions.length - 1,
+    kind !== WHOLE || last === partitions.length - 1,
     'A whole topic has a position in every partition.',
   )
   const offsets = partitions.map((partition) => positions.get(partition) ?? 0)
@@ -47,8 +51,8 @@ export function encodeCursor({ term, isWholeTopic, positions, firstPartition }: 
   const width = widthOf(offsets.reduce((one, other) => Math.max(one, other)) - least)
   const id = Buffer.from(term)
   invariant(id.length <= 0xff, 'The id of a term is short.')
-  const bitmap = isWholeTopic ? Buffer.alloc(0) : bitmapOf(partitions, last)
-  const head = Buffer.from([VERSION, isWholeTopic ? WHOLE : 0, id.length])
+  const bitmap = kind === WHOLE ? Buffer.alloc(0) : bitmapOf(partitions, last)
+  const head = Buffer.from([VERSION, kind, id.length])
   const numbers = Buffer.alloc(4 + 1 + bitmap.length + 7 + 1 + width * offsets.length)
   let at = numbers.writeUInt16BE(partitions.length, 0)
   at = numbers.writeUInt16BE(firstPartition, at)
@@ -90,12 +94,12 @@ function decode(bytes: Buffer): Cursor | undefined {
   if (content[0] !== VERSION || idEnd === 3 || idEnd + 5 > end) return undefined
   // Reject a term id that is not valid UTF-8, because replacement characters would make it longer when it is decoded.
   if (!isUtf8(content.subarray(3, idEnd))) return undefined
-  const isWholeTopic = content[1] === WHOLE
+  const kind = content[1]
   const count = content.readUInt16BE(idEnd)
   const firstPartition = content.readUInt16BE(idEnd + 2)
   const bitmapEnd = idEnd + 5 + (content[idEnd + 4] ?? 0)
   if (bitmapEnd + 8 > end || count > PARTITIONS_MAX) return undefined
-  const partitions = isWholeTopic ? firstOf(count) : partitionsOf(content.subarray(idEnd + 5, bitmapEnd))
+  const partitions = kind === WHOLE ? firstOf(count) : partitionsOf(content.subarray(idEnd + 5, bitmapEnd))
   const least = content.readUIntBE(bitmapEnd + 1, 6) + (content[bitmapEnd] ?? 0) * 2 ** 48
   const width = content[bitmapEnd + 7] ?? 0
   const isFitting = partitions.length === count && count >= 1 && width <= 7
@@ -106,7 +110,13 @@ function decode(bytes: Buffer): Cursor | undefined {
     if (partition >= PARTITIONS_MAX || !Number.isSafeInteger(offset)) return undefined
     positions.set(partition, offset)
   }
-  return { term: content.toString('utf8', 3, idEnd), isWholeTopic, positions, firstPartition }
+  const cursor = {
+    term: content.toString('utf8', 3, idEnd),
+    isWholeTopic: kind === WHOLE,
+    positions,
+    firstPartition,
+  }
+  return kind === SPARSE ? { ...cursor, isWholeTopic: true, isSparse: true } : cursor
 }
 
 /** The number of bytes that the value needs: up to 7, one more than Buffer's integer methods support. */

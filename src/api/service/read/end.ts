@@ -5,6 +5,7 @@ import type { Topic } from '../../../base/topic.ts'
 import type { Log } from '../../../services/log/port/log.ts'
 import type { Topics } from '../../../services/metadata/port/topics.ts'
 import { cursorAt } from './history.ts'
+import type { ReadScope } from './key-partitions.ts'
 import { fromCursor } from './start-position.ts'
 
 export const END_REASONS = ['until', 'closed'] as const
@@ -81,6 +82,7 @@ export class ReadEnd {
 }
 
 /** The `until` that names these ends at any broker and at any later time, unlike `latest` or an age. */
-export function fixedUntil(topic: Topic, isWholeTopic: boolean, ends: Ends): string {
-  return fromCursor(cursorAt(topic, { isWholeTopic, positions: ends, firstPartition: 0 }))
+export function fixedUntil(topic: Topic, { isWholeTopic, keyPartitions }: ReadScope, ends: Ends): string {
+  const position = { isWholeTopic, positions: ends, firstPartition: 0 }
+  return fromCursor(cursorAt(topic, keyPartitions === undefined ? position : { ...position, isSparse: true }))
 }

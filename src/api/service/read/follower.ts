@@ -11,9 +11,10 @@ import { isTransient, SynodError } from '../../../base/errors.ts'
 import { chunkFrom, memoryOf, type Chunk } from './chunk.ts'
 import { finalEnds, isClosedForGood, isStillClosed, ReadEnd, type EndReason, type Ends } from './end.ts'
 import { lostHistory } from './history.ts'
+import { cursorContent, type ReadScope } from './key-partitions.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { brokerCutOff, type Isolation } from '../isolation.ts'
-import { readerCost, retryDelayMs } from '../log-reads.ts'
+import { readerCost, retryDelayMs, trimmedTo } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
 import { latestTerm } from '../../../base/terms.ts'
 
@@ -29,10 +30,10 @@ const SCAN_BYTES_MAX = 4 * 1024 * 1024
 /** Chunks up to this size are covered by a reader's fixed memory charge, which saves bookkeeping for each live record. */
 const FREE_CHUNK_BYTES = 2_048
 
-export interface FollowOptions {
+export interface FollowOptions extends ReadScope {
   /** Accounts for the reader's memory: a fixed amount per partition, plus each chunk of records until the next one is requested. */
   readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
-  /** The end that the reader has named, if any. */
+  /** The end that the reader has named, if any. With it, no further partition is read. */
   readonly ends: Ends | undefined
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
@@ -48,8 +49,6 @@ export interface FollowOptions {
   readonly isolation?: Isolation
   /** Reports new partitions and terms, and whether the topic is closed. */
   readonly topics: Pick<Topics, 'watch' | 'find'>
-  /** Without `ends`, partitions that are added later are read too. */
-  readonly isWholeTopic: boolean
   /**
    * Set for a consumer group, which rewinds its positions itself if a recovery loses records. Other readers get 'history-lost'.
    * A group's worker also keeps waiting when the topic is closed.
@@ -63,6 +62,8 @@ interface ReadCursor {
   readonly endOffset: number
   nextOffset: number
   failures: number
+  /** The reader has no position here yet, so it begins wherever the log does. */
+  isUnread: boolean
 }
 
 interface Ready {
@@ -225,9 +226,9 @@ export class TopicFollower {
       for (const batch of chunk.batches) this.#options.account.drop(batch)
   }
 
-  #open(partition: number, nextOffset: number): void {
+  #open(partition: number, nextOffset: number, isUnread = false): void {
     const endOffset = this.#options.ends?.get(partition) ?? Number.POSITIVE_INFINITY
-    const cursor = { partition, endOffset, nextOffset, failures: 0 }
+    const cursor = { partition, endOffset, nextOffset, failures: 0, isUnread }
     this.#cursors.set(partition, cursor)
     if (nextOffset >= endOffset) return
     this.#openCount++
@@ -242,6 +243,7 @@ export class TopicFollower {
     invariant(chunk.nextOffset > chunk.fromOffset, 'A chunk moves the reader on.')
     this.#readyBytes -= chunk.byteLength
     cursor.nextOffset = chunk.nextOffset
+    cursor.isUnread = false
     if (cursor.nextOffset >= cursor.endOffset) this.#openCount--
     else if (ready.isBehind) this.#behind.push(cursor)
     else this.#atTail.push(cursor)
@@ -337,6 +339,18 @@ export class TopicFollower {
   }
 
   #onError(cursor: ReadCursor, error: unknown): void {
+    const logStart = cursor.isUnread ? trimmedTo(error) : undefined
+    if (logStart !== undefined) {
+      const chunk = {
+        partition: cursor.partition,
+        batches: [],
+        fromOffset: 0,
+        nextOffset: logStart,
+        byteLength: 0,
+      }
+      this.#ready.push({ cursor, chunk, isBehind: true })
+      return
+    }
     if (!isTransient(error, 'read')) {
       this.#failure ??= { error, partition: cursor.partition }
       return
@@ -410,23 +424,30 @@ export class TopicFollower {
       this.#behind.push(cursor)
     }
     this.#readyBytes = 0
-    const { isAssigned, isWholeTopic, ends } = this.#options
+    const { isAssigned, ends } = this.#options
     if (isAssigned === true) return
     const positions = new Map(
       [...this.#cursors].map(([partition, { nextOffset }]) => [partition, nextOffset]),
     )
-    const reached = { term: latestTerm(this.#topic), isWholeTopic, positions, firstPartition: 0 }
-    const error = lostHistory(topic, reached, ends)
+    const reached = { term: latestTerm(this.#topic), ...cursorContent(this.#options, positions) }
+    const error = lostHistory(topic, reached, ends && cursorContent(this.#options, ends).positions)
     if (error === undefined) return
     this.#hasLostHistory = true
     this.#failure = { error }
   }
 
-  /** Starts reading newly added partitions. They began empty, so offset 0 skips nothing, however late they are discovered. */
+  /**
+   * Starts reading the partitions that were added, or that may now get the reader's keys. Without a position, it reads them from their
+   * beginning, which skips nothing, however late they are discovered.
+   */
   #grow(): void {
-    const { isWholeTopic, ends, selection } = this.#options
-    if (!isWholeTopic || ends !== undefined) return
-    for (const { partition } of this.#topic.partitions.slice(this.#cursors.size)) this.#open(partition, 0)
+    const { isWholeTopic, keyPartitions, ends, selection } = this.#options
+    if (!isWholeTopic || ends !== undefined || keyPartitions?.sufficeIn(this.#topic) === true) return
+    for (const partition of this.#topic.partitions.keys()) {
+      if (this.#cursors.has(partition)) continue
+      const carried = keyPartitions?.carried.get(partition)
+      this.#open(partition, carried ?? 0, keyPartitions !== undefined && carried === undefined)
+    }
     this.#cost = readerCost(this.#cursors.size, selection)
   }
 

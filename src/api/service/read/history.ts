@@ -8,8 +8,8 @@ import { encodeCursor, type Cursor } from './cursor.ts'
 type Position = Omit<Cursor, 'term'>
 
 /** Encodes a cursor with the oldest term that covers the records before it, so it also works in a restored copy that lacks later terms. */
-export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Position): string {
-  return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
+export function cursorAt(topic: History, position: Position): string {
+  return encodeCursor({ term: termBefore(topic, position.positions), ...position })
 }
 
 /** The topic with the terms that this broker knows now. */

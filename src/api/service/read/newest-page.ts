@@ -7,10 +7,12 @@ import { readerCost } from '../log-reads.ts'
 import {
   CONCURRENT_READS_MAX,
   PageReader,
+  partitionsFrom,
   type Encoded,
   type PageRequest,
   type PartitionPage,
 } from './page.ts'
+import type { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
 import { resolveEnds, resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
 
@@ -72,7 +74,7 @@ export async function readNewestPage<Item extends Encoded>(
       "'wait' and order=newest cannot be combined.",
       'No older record will arrive. To wait for new ones, leave out the order.',
     )
-  const lanes = await lanesOf(caller, target, request.freshnessOf)
+  const lanes = await lanesOf(caller, target, page.search, request.freshnessOf)
   const claims: Claim[] = [account.take('readers', readerCost(lanes.length, selection))]
 
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
@@ -126,13 +128,18 @@ export async function readNewestPage<Item extends Encoded>(
 }
 
 /** Creates the read state of each partition of the page, in the order in which the partitions are first read. */
-async function lanesOf(caller: Caller, target: ReadTarget, freshnessOf: FreshnessOf): Promise<Lane[]> {
+async function lanesOf(
+  caller: Caller,
+  target: ReadTarget,
+  search: PositionSearch,
+  freshnessOf: FreshnessOf,
+): Promise<Lane[]> {
   const { until, cursor } = target
-  const starts = [...(await resolvePlan(caller, target, freshnessOf, false))]
+  const starts = await resolvePlan(caller, { ...target, search }, freshnessOf, false)
   const ends = until && (await resolveEnds(caller, target, freshnessOf))
-  const lanes = starts.map(([partition, offset]) => new Lane(partition, offset, ends?.get(partition) ?? 0))
-  const first = (cursor?.firstPartition ?? 0) % lanes.length
-  return [...lanes.slice(first), ...lanes.slice(0, first)]
+  return partitionsFrom(starts, cursor?.firstPartition ?? 0).map(
+    (partition) => new Lane(partition, starts.get(partition)!, ends?.get(partition) ?? 0),
+  )
 }
 
 function newestOf(lanes: readonly Lane[]): Lane | undefined {

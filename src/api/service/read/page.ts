@@ -15,6 +15,7 @@ import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerCost } from '../log-reads.ts'
 import { finalEnds, fixedUntil, isClosedForGood, isStillClosed, ReadEnd, type EndReason } from './end.ts'
 import { confirmRead, cursorAt, withLatestTerms } from './history.ts'
+import { cursorContent } from './key-partitions.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
@@ -58,6 +59,8 @@ export interface TopicPage<Item> {
   readonly cursor: string
   /** With a selection: the records that were looked at. */
   readonly scanned: number | undefined
+  /** The search for the last N matches has reached its bounds, so the page begins with fewer. */
+  readonly olderMayExist: true | undefined
 }
 
 export interface PartitionPage<Item> extends TopicPage<Item> {
@@ -110,6 +113,8 @@ export class PageItems<Item extends Encoded> {
  * page together stay within the bounds of a single scan.
  */
 export class PageReader<Item extends Encoded> extends PageItems<Item> {
+  /** Finds the page's start. */
+  readonly search: PositionSearch
   readonly #caller: Caller
   readonly #target: ReadTarget
   readonly #request: PageRequest<Item>
@@ -127,6 +132,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     this.#caller = caller
     this.#target = target
     this.#request = request
+    this.search = new PositionSearch(caller, target.topic, target.selection)
     this.#need = readNeed(target.topic.name, target.selection)
     caller.authorize(this.#need)
   }
@@ -148,13 +154,14 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
 
   /** If the topic is closed by now, looks up its final ends. Returns a promise only then. */
   findFinalEnd(): Promise<unknown> | undefined {
-    const { plan, until, isWholeTopic } = this.#target
+    const { plan, until, isWholeTopic, keyPartitions } = this.#target
     const topic = withLatestTerms(this.#caller, this.#target.topic)
     if (this.#end !== undefined) this.#end.final = undefined
     this.#closed = isClosedForGood(topic) ? topic : undefined
     if (this.#closed === undefined) return undefined
     const end = (this.#end ??= new ReadEnd(undefined))
-    const partitions = isWholeTopic && until === undefined ? topic.partitions.keys() : plan.keys()
+    const needsAll = isWholeTopic && until === undefined && keyPartitions?.sufficeIn(topic) !== true
+    const partitions = needsAll ? topic.partitions.keys() : plan.keys()
     return finalEnds(this.#caller.log, topic, partitions).then((final) => (end.final = final))
   }
 
@@ -241,9 +248,9 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
 
   /** Checks that the caller may still have the records, and returns them with the cursor of the next page. */
   finish(upToDate: boolean, positions: ReadonlyMap<number, number>, firstPartition = 0): TopicPage<Item> {
-    const { topic, selection, isWholeTopic } = this.#target
+    const { topic, selection } = this.#target
     confirmRead(this.#caller, this.#need, topic)
-    const cursor = cursorAt(topic, { isWholeTopic, positions, firstPartition })
+    const cursor = cursorAt(topic, cursorContent(this.#target, positions, firstPartition))
     const end = this.endAt(positions)
     // An empty page would make the client poll here again, while only the other brokers get new records.
     const pollsInVain =
@@ -254,7 +261,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     if (pollsInVain && this.#caller.service.isolation.isCutOffFrom(topic, positions.keys()))
       throw brokerCutOff()
     const named = this.#end?.named
-    const until = named && fixedUntil(topic, isWholeTopic, named)
+    const until = named && fixedUntil(topic, this.#target, named)
     return {
       items: this.items,
       upToDate: upToDate || end !== undefined,
@@ -262,6 +269,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
       until,
       cursor,
       scanned: selection && this.#scanned.records,
+      olderMayExist: this.search.olderMayExist,
     }
   }
 }
@@ -340,9 +348,8 @@ export async function readPartitionPage<Item extends Encoded>(
   if (until !== undefined) await page.findNamedEnd()
   const [partition, start] = onlyPosition(plan)
   const freshness = request.freshnessOf(partition)
-  const search = new PositionSearch(caller, topic, selection)
   const fromOffset =
-    start.kind === 'offset' ? start.offset : await search.offsetOf(partition, start, freshness)
+    start.kind === 'offset' ? start.offset : await page.search.offsetOf(partition, start, freshness)
   const untilOffset = page.end?.named?.get(partition) ?? Infinity
   const closing = page.findFinalEnd()
   if (closing !== undefined) await closing
@@ -385,6 +392,12 @@ export async function readPartitionPage<Item extends Encoded>(
     logStart: result.logStart,
     highWatermark: result.isPartial === true ? undefined : result.highWatermark,
   }
+}
+
+/** The partitions in rising order from `first` on, followed by the lower ones. */
+export function partitionsFrom(positions: ReadonlyMap<number, number>, first: number): number[] {
+  const all = [...positions.keys()]
+  return [...all.filter((each) => each >= first), ...all.filter((each) => each < first)]
 }
 
 function onlyPosition(plan: StartPlan): [number, StartPosition] {

@@ -1,6 +1,7 @@
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { parsePastTime } from '../../../base/time/timestamp.ts'
+import type { StartPosition } from '../../../services/log/port/log.ts'
 import {
   CURSOR_PREFIX,
   isCursor,
@@ -14,6 +15,8 @@ import { requireHistory } from './history.ts'
 
 export interface FromContext extends PlainContext {
   readonly topic: Parameters<typeof requireHistory>[0]
+  /** The position in the partitions that a sparse cursor leaves out: the one that excludes no record. Default: `fallback`. */
+  readonly unread?: PlainContext['fallback']
 }
 
 /** How far the clock of a client may be ahead. */
@@ -60,14 +63,18 @@ export function cursorIn(from: string | undefined): Cursor | undefined {
 }
 
 /**
- * Converts a cursor to start positions. A cursor of the whole topic lacks only partitions that were added later, so these start at 0. For
- * any other cursor, a missing partition is an error: no position would be safe.
+ * Converts a cursor to start positions. Unless it is sparse, a cursor of the whole topic lacks only partitions that were added later, so
+ * these start at 0. For a cursor of named partitions, a missing one is an error: no position would be safe.
  */
-function cursorPositions(cursor: Cursor, { topic, partitions }: FromContext): StartPlan {
+function cursorPositions(
+  cursor: Cursor,
+  { topic, partitions, fallback, unread = fallback }: FromContext,
+): StartPlan {
   requireHistory(topic, cursor)
   return new Map(
-    partitions.map((partition) => {
+    partitions.map((partition): [number, StartPosition] => {
       const offset = cursor.positions.get(partition)
+      if (offset === undefined && cursor.isSparse) return [partition, { kind: unread }]
       if (offset === undefined && !cursor.isWholeTopic)
         throw invalidCursor(`The cursor has no position for partition ${partition}.`)
       return [partition, { kind: 'offset', offset: offset ?? 0 }]

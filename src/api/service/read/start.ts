@@ -1,6 +1,5 @@
 import { mapConcurrently } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
-import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { survivingEnd } from '../../../base/terms.ts'
 import type { Freshness, Log } from '../../../services/log/port/log.ts'
@@ -10,6 +9,7 @@ import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts
 import { findPartition, findTopic, findTopicWith } from '../topics.ts'
 import type { Cursor } from './cursor.ts'
 import type { Ends } from './end.ts'
+import { findKeyPartitions, type ReadScope } from './key-partitions.ts'
 import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
@@ -40,13 +40,11 @@ export interface TargetRequest {
 }
 
 /** What a page or a subscription reads: the topic, the start position in each partition, and the selection. */
-export interface ReadTarget {
+export interface ReadTarget extends ReadScope {
   readonly topic: Topic
   readonly plan: StartPlan
   /** Where the read ends in each partition, if it has named an end. */
   readonly until?: StartPlan | undefined
-  /** True if the request named no partition. Partitions that are added later are then read too. */
-  readonly isWholeTopic: boolean
   /** The cursor that the start positions come from, if any. */
   readonly cursor: Cursor | undefined
   /** Every read of this target returns only the records that match. */
@@ -59,11 +57,13 @@ export type ReadReset =
   | { readonly reason: 'topic-deleted' | 'offset-out-of-range' | 'history-lost' }
 
 /** Where a subscription begins. */
-export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | 'selection'> {
+export interface ReadStart extends ReadScope, Pick<ReadTarget, 'topic' | 'selection'> {
   /** The next offset of each partition. */
   readonly positions: ReadonlyMap<number, number>
   readonly ends?: Ends | undefined
   readonly reset?: ReadReset | undefined
+  /** The search for the last N matches has reached its bounds, so the subscription begins with fewer. */
+  readonly olderMayExist?: true | undefined
 }
 
 /** Authorizes a read, finds its topic, and parses its selection and start position. An unknown partition is 'partition-not-found'. */
@@ -84,18 +84,25 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
   const partitions = named ?? [...topic.partitions.keys()]
   const [first, last] = isBackward ? (['latest', 'earliest'] as const) : (['earliest', 'latest'] as const)
   const nowMs = caller.wallMs()
-  const plan = parseFrom(from, {
+  const start = parseFrom(from, {
     topic,
     partitions,
     nowMs,
     fallback: request.until === undefined ? request.fallback : first,
+    unread: first,
   })
   const until =
     request.until === undefined
       ? undefined
       : parseUntil(request.until, { topic, partitions, nowMs, fallback: last })
-  caller.meter.payPartitions(plan.size + (until?.size ?? 0))
-  return { topic, plan, until, isWholeTopic: named === undefined, cursor, selection }
+  const isWholeTopic = named === undefined
+  const keyPartitions = isWholeTopic
+    ? selection && (await findKeyPartitions(caller, topic, selection, start))
+    : undefined
+  const plan = keyPartitions?.narrow(start) ?? start
+  const end = until && (keyPartitions?.narrow(until) ?? until)
+  caller.meter.payPartitions(plan.size + (end?.size ?? 0))
+  return { topic, plan, until: end, isWholeTopic, keyPartitions, cursor, selection }
 }
 
 /**
@@ -108,21 +115,38 @@ export async function resolveStart(
   target: ReadTarget,
   freshnessOf?: FreshnessOf,
 ): Promise<ReadStart> {
-  const { topic, isWholeTopic, selection } = target
+  const { topic, isWholeTopic, keyPartitions, selection } = target
   caller.authorize(readNeed(topic.name, selection))
   const ends = target.until && (await resolveEnds(caller, target, freshnessOf))
+  const search = new PositionSearch(caller, topic, selection)
+  const positions = await resolvePlan(caller, { ...target, search }, freshnessOf, ends ?? true)
   return {
     topic,
     isWholeTopic,
+    keyPartitions,
     selection,
     ends,
-    positions: await resolvePlan(caller, target, freshnessOf, ends ?? true),
+    positions,
+    olderMayExist: search.olderMayExist,
   }
 }
 
 /** Resolves `until` to offsets, for an authorized caller. An offset may lie beyond the log: the read then waits for it. */
-export function resolveEnds(caller: Caller, target: ReadTarget, freshnessOf?: FreshnessOf): Promise<Ends> {
-  return resolvePlan(caller, { ...target, plan: target.until! }, freshnessOf, false)
+export async function resolveEnds(
+  caller: Caller,
+  target: ReadTarget,
+  freshnessOf?: FreshnessOf,
+): Promise<Ends> {
+  const { topic, selection } = target
+  const search = new PositionSearch(caller, topic, selection)
+  const ends = await resolvePlan(caller, { topic, plan: target.until!, search }, freshnessOf, false)
+  // An end that is too late would return records that the reader has excluded.
+  if (search.olderMayExist)
+    throw new SynodError(
+      'search-too-long',
+      'The search has not found the last matches, before which `until` ends the read.',
+    )
+  return ends
 }
 
 /** Like `resolveStart`, but a cursor continues after the records that were trimmed. A trimmed explicit offset is still an error. */
@@ -137,18 +161,23 @@ export async function resumeStart(
   } catch (error) {
     if (target.cursor === undefined || trimmedTo(error) === undefined) throw error
   }
-  const { topic, isWholeTopic, plan, selection } = target
+  const { topic, isWholeTopic, keyPartitions, plan, selection } = target
   const positions = new Map<number, number>()
   const ends = target.until && (await resolveEnds(caller, target, freshnessOf))
   let lost = 0
   for (const [partition, position] of plan) {
-    invariant(position.kind === 'offset', 'A cursor holds offsets.')
-    const offset = await resolvePlan(
+    const resolving = resolvePlan(
       caller,
       { topic, plan: new Map([[partition, position]]) },
       freshnessOf,
       ends ?? true,
-    ).then(
+    )
+    // A sparse cursor has no offset in the partitions that it leaves out.
+    if (position.kind !== 'offset') {
+      positions.set(partition, (await resolving).get(partition)!)
+      continue
+    }
+    const offset = await resolving.then(
       () => position.offset,
       (error: unknown) => offsetAfterTrim(error, position.offset),
     )
@@ -158,6 +187,7 @@ export async function resumeStart(
   return {
     topic,
     isWholeTopic,
+    keyPartitions,
     selection,
     positions,
     ends,
@@ -189,16 +219,17 @@ export async function resumeOrRestart(
 
 /**
  * Resolves start positions to offsets, for an authorized caller. Pages turn off `checksOffsets`, as their own read validates them. Given
- * the read's ends, it does not check a partition that is finished, because a trim there loses nothing.
+ * the read's ends, it does not check a partition that is finished, because a trim there loses nothing. A read with a selection passes
+ * its `search`.
  */
 export async function resolvePlan(
   caller: Caller,
-  { topic, plan, selection }: Pick<ReadTarget, 'topic' | 'plan' | 'selection'>,
+  target: Pick<ReadTarget, 'topic' | 'plan'> & { readonly search?: PositionSearch },
   freshnessOf?: FreshnessOf,
   checksOffsets: boolean | Ends = true,
 ): Promise<ReadonlyMap<number, number>> {
   const { account, log, options } = caller
-  const search = new PositionSearch(caller, topic, selection)
+  const { topic, plan, search = new PositionSearch(caller, topic, undefined) } = target
   const waiting = [...plan].filter(
     ([partition, position]) =>
       position.kind !== 'offset' ||

@@ -7,6 +7,7 @@ import type { Chunk } from './chunk.ts'
 import { fixedUntil, type EndReason, type Ends } from './end.ts'
 import { TopicFollower, type FollowOptions } from './follower.ts'
 import { cursorAt } from './history.ts'
+import { cursorContent, type ReadScope } from './key-partitions.ts'
 import { readNeed } from './key-readers.ts'
 import type { ReadStart } from './start.ts'
 
@@ -28,7 +29,7 @@ export interface Skipped {
 export class TopicSubscription {
   readonly #caller: Caller
   readonly #options: SubscriptionOptions
-  readonly #isWholeTopic: boolean
+  readonly #scope: ReadScope
   readonly #selection: Selection | undefined
   readonly #ends: Ends | undefined
   /** The end that the reader has named, as an `until` for its next connection. */
@@ -39,13 +40,13 @@ export class TopicSubscription {
   #isStopped = false
 
   constructor(caller: Caller, start: ReadStart, options: SubscriptionOptions) {
-    const { topic, isWholeTopic, positions, selection, ends } = start
+    const { topic, isWholeTopic, keyPartitions, positions, selection, ends } = start
     this.#ends = ends
-    this.until = ends && fixedUntil(topic, isWholeTopic, ends)
+    this.until = ends && fixedUntil(topic, start, ends)
     this.#selection = selection
     this.#caller = caller
     this.#options = options
-    this.#isWholeTopic = isWholeTopic
+    this.#scope = { isWholeTopic, keyPartitions }
     this.#positions = new Map(positions)
     this.#follower = this.#follow(topic)
     this.#unwatch = caller.watch(readNeed(topic.name, selection), {
@@ -60,9 +61,13 @@ export class TopicSubscription {
     return this.#follower.topic
   }
 
-  /** The next offset of each partition, as far as `advance` has reported. A partition that was added begins at 0. */
+  /** The next offset of each partition that is read, as far as `advance` has reported. A partition that was added begins at 0. */
   get positions(): ReadonlyMap<number, number> {
-    const count = this.#isWholeTopic && this.#ends === undefined ? this.topic.partitions.length : 0
+    const { isWholeTopic, keyPartitions } = this.#scope
+    const count =
+      isWholeTopic && keyPartitions === undefined && this.#ends === undefined
+        ? this.topic.partitions.length
+        : 0
     for (let added = 0; this.#positions.size < count; added++)
       if (!this.#positions.has(added)) this.#positions.set(added, 0)
     return this.#positions
@@ -70,7 +75,7 @@ export class TopicSubscription {
 
   get cursor(): string {
     const { topic, positions } = this
-    return cursorAt(topic, { isWholeTopic: this.#isWholeTopic, positions, firstPartition: 0 })
+    return cursorAt(topic, cursorContent(this.#scope, positions))
   }
 
   /** The high watermark of each partition at its last read. */
@@ -90,7 +95,7 @@ export class TopicSubscription {
 
   /** Moves the subscriber's position in a partition forward. Call it once the records in this range have been sent. */
   advance(partition: number, fromOffset: number, nextOffset: number): void {
-    const expected = this.#positions.get(partition) ?? 0
+    const expected = this.#offsetIn(partition)
     invariant(fromOffset === expected, 'Records of a partition are sent without gap or repetition.')
     this.#positions.set(partition, nextOffset)
   }
@@ -102,7 +107,7 @@ export class TopicSubscription {
   skipTrimmed(error: unknown): Skipped {
     const partition = this.#follower.failedPartition
     if (partition === undefined || this.#isStopped) throw error
-    const fromOffset = this.#positions.get(partition) ?? 0
+    const fromOffset = this.#offsetIn(partition)
     const logStart = Math.min(offsetAfterTrim(error, fromOffset), this.#ends?.get(partition) ?? Infinity)
     this.advance(partition, fromOffset, logStart)
     this.#follower = this.#follow(this.topic, this.positions)
@@ -113,6 +118,10 @@ export class TopicSubscription {
     this.#isStopped = true
     this.#unwatch()
     this.#follower.stop()
+  }
+
+  #offsetIn(partition: number): number {
+    return this.#positions.get(partition) ?? this.#scope.keyPartitions?.carried.get(partition) ?? 0
   }
 
   #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {
@@ -129,7 +138,7 @@ export class TopicSubscription {
       retryForMs: givesUp ? UNREADABLE_MS_MAX : undefined,
       topics: ports.topics,
       isolation: this.#caller.service.isolation,
-      isWholeTopic: this.#isWholeTopic,
+      ...this.#scope,
       isAssigned,
     })
   }

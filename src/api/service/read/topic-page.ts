@@ -5,10 +5,12 @@ import type { Topic } from '../../../base/topic.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH, readerCost } from '../log-reads.ts'
+import type { KeyPartitions } from './key-partitions.ts'
 import {
   CONCURRENT_READS_MAX,
   knownEnd,
   PageReader,
+  partitionsFrom,
   type Encoded,
   type PageRequest,
   type TopicPage,
@@ -22,14 +24,22 @@ export async function readTopicPage<Item extends Encoded>(
   target: ReadTarget,
   request: PageRequest<Item>,
 ): Promise<TopicPage<Item>> {
-  const { topic, cursor, selection } = target
+  const { topic, plan, cursor, selection, keyPartitions } = target
   const page = new PageReader(caller, target, request)
   if (target.until !== undefined) await page.findNamedEnd()
   const closing = page.findFinalEnd()
   if (closing !== undefined) await closing
-  const positions = new Map(await resolvePlan(caller, target, request.freshnessOf, false))
+  const positions = new Map(
+    await resolvePlan(caller, { topic, plan, search: page.search }, request.freshnessOf, false),
+  )
   const first = cursor?.firstPartition ?? 0
-  const round: Round = { topic, selection, positions, firstPartition: first < positions.size ? first : 0 }
+  const round: Round = {
+    topic,
+    selection,
+    keyPartitions,
+    positions,
+    firstPartition: first < topic.partitions.length ? first : 0,
+  }
   const claim = caller.account.take('readers', readerCost(positions.size, selection))
   try {
     let upToDate = await readRounds(page, round)
@@ -37,7 +47,7 @@ export async function readTopicPage<Item extends Encoded>(
     if (waits && (upToDate || !page.isSpent)) {
       await page.whileWaiting((signal) => awaitAny(caller, page, round, request.waitMs, signal))
       await page.findFinalEnd()
-      upToDate = await readRounds(page, round)
+      upToDate = (await readRounds(page, round)) && keyPartitions?.sufficeIn(topic) !== false
     }
     const confirming = page.confirmEnd(positions)
     if (confirming !== undefined) await confirming
@@ -51,6 +61,7 @@ export async function readTopicPage<Item extends Encoded>(
 interface Round {
   topic: Topic
   readonly selection: Selection | undefined
+  readonly keyPartitions: KeyPartitions | undefined
   readonly positions: Map<number, number>
   firstPartition: number
 }
@@ -63,8 +74,7 @@ function isFinished(page: PageReader<Encoded>, { positions }: Round, partition: 
 /** Reads the partitions, a few at a time, until the page is full or has scanned enough. Returns true if nothing is left to read. */
 async function readRounds(page: PageReader<Encoded>, round: Round): Promise<boolean> {
   const { topic, selection, positions, firstPartition } = round
-  const count = positions.size
-  const order = Array.from({ length: count }, (_, index) => (firstPartition + index) % count).filter(
+  const order = partitionsFrom(positions, firstPartition).filter(
     (partition) => !isFinished(page, round, partition),
   )
   let upToDate = true
@@ -88,8 +98,9 @@ async function readRounds(page: PageReader<Encoded>, round: Round): Promise<bool
       hasMore ||= isOpen && next > fromOffset && next < result.highWatermark
       if (!page.isFull) continue
       // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
-      round.firstPartition = page.items.length > countBefore ? (partition + 1) % count : partition
-      return upToDate && count === 1
+      round.firstPartition =
+        page.items.length > countBefore ? (partition + 1) % topic.partitions.length : partition
+      return upToDate && positions.size === 1
     }
   }
   // Each scan gets only a share of the page's bounds, so a page with a selection reads more rounds until they are used up.
@@ -127,8 +138,10 @@ async function awaitAny(
     for (const partition of positions.keys())
       if (!isFinished(page, round, partition)) reads.push(wait(partition).then(end, end))
     unwatch = ports.topics.watch(round.topic.name, (changed) => {
-      if (changed.id !== round.topic.id || changed.partitions.length <= positions.size) return
-      if (page.end?.named !== undefined) return
+      if (changed.id !== round.topic.id || page.end?.named !== undefined) return
+      // If the keys may now be in other partitions, end this page. The next one reads those too.
+      if (round.keyPartitions?.sufficeIn(changed) === false) end(undefined)
+      if (round.keyPartitions !== undefined || changed.partitions.length <= positions.size) return
       round.topic = changed
       for (const { partition } of changed.partitions.slice(positions.size)) {
         positions.set(partition, 0)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Holder } from '../../../base/pools/holder.ts'
-import type { Timers } from '../../../base/time/clock.ts'
+import type { Clock } from '../../../base/time/clock.ts'
 import { survivingEnd } from '../../../base/terms.ts'
 import type { Placements } from '../../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
@@ -13,6 +13,7 @@ import { diskFull, freshEnough, mapDamage } from '../record-calls.ts'
 import { batchBody, committedBatch, sparseBatch } from '../records/committed-batch.ts'
 import { checkBatch, peekBatch } from '../records/record-batch.ts'
 import { Partition } from '../replica/partition.ts'
+import { proposalsDecided } from '../replica/pending-appends.ts'
 import { appendIf, type ConditionalAppend } from './conditional-append.ts'
 import { indexBehind, KeyIndex } from './key-index.ts'
 import { findInLatest, hasStrays, tablePart, untilKeyIsShown } from './lookups.ts'
@@ -76,7 +77,7 @@ export function defineKeyCalls(
     registry,
     clock,
     metadata,
-  }: { readonly registry: Registry; readonly clock: Timers; readonly metadata: Placements },
+  }: { readonly registry: Registry; readonly clock: Clock; readonly metadata: Placements },
   disk: { readonly refusesWrites: boolean },
 ) {
   const what = 'The records of a key cannot be read'
@@ -124,8 +125,12 @@ export function defineKeyCalls(
     hasStrays: calls.define<KeyReadCall, boolean>({
       name: 'key-strays',
       effect: 'read-only',
-      run: async (request, { group }) =>
-        mapDamage(hasStrays(indexOf(await freshEnough(registry, group, 0, request))), what),
+      async run(request, { group, timeoutMs }) {
+        const index = indexOf(await freshEnough(registry, group, 0, request))
+        // A misplaced record that the leader accepted just before it got the index may still be on its way.
+        await proposalsDecided(index.partition.replica, clock, timeoutMs)
+        return mapDamage(hasStrays(index), what)
+      },
     }),
   }
 }

@@ -1,5 +1,6 @@
 import { isChangeableRefusal, hasCode, isLeaderless, SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
+import { waitAtMost } from '../../../base/time/clock.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Node } from '../../../replication/node.ts'
@@ -18,6 +19,8 @@ import { strayRecord } from './lookups.ts'
 const CONCURRENT_SURVEYS_MAX = 8
 /** The most lookups that one request may make to check whether its keys also have records in a wrong partition. */
 const STRAY_LOOKUPS_MAX = 200
+/** For how long after its start a survey holds up readers, who can do without its result. */
+const SURVEY_WAIT_MS = 1_000
 const LINEARIZABLE = { consistency: 'linearizable' } as const
 
 /** The progress of asking a topic's partitions whether they hold misplaced keys, which belong in another partition. */
@@ -25,6 +28,8 @@ interface Survey {
   readonly open: Set<number>
   readonly found: number[]
   running?: Promise<void>
+  /** Resolves when the latest run has ended in any way, or has taken `SURVEY_WAIT_MS`. */
+  patience?: Promise<unknown>
 }
 
 interface LogRef {
@@ -36,7 +41,7 @@ interface LogRef {
 
 /** The client side of the key index: chooses the replica for each lookup, and sends conditional appends to the leader. */
 export class KeyLog {
-  readonly #node: Pick<Node, 'registry' | 'router'>
+  readonly #node: Pick<Node, 'registry' | 'router' | 'clock'>
   readonly #log: PartitionLog
   readonly #calls: ReturnType<typeof defineKeyCalls>
   /** Caches which partitions hold misplaced keys. Keyed by the `config` object, so each change of a topic invalidates its entry. */
@@ -65,6 +70,13 @@ export class KeyLog {
     return this.#ask(request, this.#calls.table, bounds, untilOffset)
   }
 
+  async partitionsWithMisplacedKeys(topic: Topic): Promise<readonly number[] | undefined> {
+    if (!mayHaveStrays(topic)) return []
+    const { open, found, patience } = this.#surveyOf(topic)
+    await patience
+    return open.size === 0 ? found : undefined
+  }
+
   /** Like `Log.append`, for a request with conditions. */
   async append(request: AppendRequest): Promise<AppendReceipt> {
     const { conditions = [], acks } = request
@@ -86,8 +98,10 @@ export class KeyLog {
   /** Throws if one of the keys also has a record in a wrong partition, which is possible if the topic got its index later. */
   async #checkKeys({ topic, partition: home, holder }: LogRef, keys: readonly TextOrBytes[]): Promise<void> {
     if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
-    if (topic.partitions.length === 1 || topic.revision === 1) return
-    const others = (await this.#partitionsWithStrays(topic)).filter((partition) => partition !== home)
+    if (!mayHaveStrays(topic)) return
+    const { running, found } = this.#surveyOf(topic)
+    await running
+    const others = found.filter((partition) => partition !== home)
     if (others.length * keys.length > STRAY_LOOKUPS_MAX)
       throw new SynodError(
         'key-misplaced',
@@ -103,16 +117,18 @@ export class KeyLog {
       }
   }
 
-  /** The partitions that hold keys belonging in another partition. Cached, because a leader that has answered accepts no more such keys. */
-  async #partitionsWithStrays(topic: Topic): Promise<readonly number[]> {
+  /** Starts or continues the topic's survey. Its answers are kept, because a leader that has answered accepts no more misplaced keys. */
+  #surveyOf(topic: Topic): Survey {
     const survey: Survey = this.#surveys.get(topic.config) ?? {
       open: new Set(topic.partitions.keys()),
       found: [],
     }
     this.#surveys.set(topic.config, survey)
-    if (survey.open.size > 0)
-      await (survey.running ??= this.#run(survey, topic).finally(() => delete survey.running))
-    return survey.found
+    if (survey.open.size > 0 && survey.running === undefined) {
+      survey.running = this.#run(survey, topic).finally(() => delete survey.running)
+      survey.patience = waitAtMost(this.#node.clock, SURVEY_WAIT_MS, Promise.allSettled([survey.running]))
+    }
+    return survey
   }
 
   /** Asks the partitions that have not answered yet whether they hold misplaced keys. Stops at the first failure. */
@@ -164,4 +180,9 @@ export class KeyLog {
       return here()
     })
   }
+}
+
+/** An indexed topic that was never changed has had its index from the start. */
+function mayHaveStrays({ partitions, revision }: Topic): boolean {
+  return partitions.length > 1 && revision > 1
 }

@@ -11,6 +11,11 @@ export interface LatestValues {
   get(request: ValueRequest): Promise<CommittedBatch | undefined>
   /** Reads a bounded part of a partition, and returns the records that were the value of their key at `untilOffset`. */
   scan(request: TableRequest): Promise<TablePart>
+  /**
+   * The partitions of an indexed topic that may hold keys of other partitions, from before the index. Undefined if that is unknown for
+   * now, because a partition has no leader or is still building its index.
+   */
+  partitionsWithMisplacedKeys(topic: Topic): Promise<readonly number[] | undefined>
 }
 
 interface KeyRead {

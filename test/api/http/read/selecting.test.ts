@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 
 import { decodeCursor } from '../../../../src/api/service/read/cursor.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
+import type { ReadRequest } from '../../../../src/services/log/port/log.ts'
 import { SCAN_LIMITS } from '../../../../src/services/log/port/selection.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -32,8 +34,8 @@ test('selecting and reading backwards @long', async (t) => {
       keys.map((key) => ({ key, value: key })),
     )
   /** Follows the cursors until a page is up to date. */
-  const pagesOf = async (path: string): Promise<Page[]> => {
-    const pages: Page[] = [(await api.get(`/v1/topics/${path}`).expect(200)).body]
+  const pagesOf = async (path: string, start = ''): Promise<Page[]> => {
+    const pages: Page[] = [(await api.get(`/v1/topics/${path}${start}`).expect(200)).body]
     for (let last = pages[0]!; !last.upToDate; pages.push(last))
       last = (await api.get(`/v1/topics/${path}&from=cursor:${last.cursor}`).expect(200)).body
     return pages
@@ -172,14 +174,54 @@ test('selecting and reading backwards @long', async (t) => {
     },
   )
 
-  await t.test('from=-N gives up with a hint if the matches are too far back', async (t) => {
-    t.mock.method(log, 'afterRead', (read: object) => ({
-      ...read,
-      scanned: { records: 1, bytes: 100 * MIB },
-    }))
-    await api
-      .get('/v1/topics/large/stream?key=first&from=-1')
-      .expect(problem('search-too-long', { hint: /order=newest/ }))
+  const tooFar = 'key=first&key=last&from=-2&until=latest'
+
+  await t.test(
+    'from=-N starts with the matches found if the others are too far back, and says so',
+    async (t) => {
+      assert.equal(
+        (await api.get('/v1/topics/large/records?key=filler&from=-1&limit=1')).body.olderMayExist,
+        undefined,
+      )
+      t.mock.method(log, 'afterRead', (read: object, { isBackward }: ReadRequest) =>
+        isBackward ? { ...read, scanned: { records: 1, bytes: 100 * MIB } } : read,
+      )
+      for (const path of ['records', 'partitions/0/records']) {
+        const { body } = await api.get(`/v1/topics/large/${path}?${tooFar}`).expect(200)
+        assert.deepEqual([pluck((body as Page).records, 'text'), body.olderMayExist], [['last'], true])
+      }
+      const stream = await fetch(`${url}/v1/topics/large/stream?${tooFar}`)
+      assert.equal(stream.headers.get('synod-older-may-exist'), 'true')
+      assert.match(await stream.text(), /^.*"text":"last".*\n\{"end"/)
+      const events = await (await fetch(`${url}/v1/topics/large/events?${tooFar}`)).text()
+      const [, cursor] = /event: older\ndata: .*"cursor":"(.*)"[^]*"text":"last"/.exec(events)!
+
+      const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/topics/large/subscribe?${tooFar}`)
+      const [[handshake]] = await Promise.all([once(socket, 'upgrade'), once(socket, 'close')])
+      assert.equal(handshake.headers['synod-older-may-exist'], 'true')
+      const session = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'synod.v1.json')
+      const client = new SessionClient(session)
+      await client.next('welcome')
+      client.send(subscribe('s', { topic: 'large', from: '-1', selection: { keys: ['first'] } }))
+      assert.equal((await client.next('subscribed')).olderMayExist, true)
+      session.terminate()
+
+      await api
+        .get('/v1/topics/large/stream?key=first&until=-1')
+        .expect(problem('search-too-long', { hint: /order=newest/ }))
+      t.mock.restoreAll()
+      const older = await pagesOf('large/records?key=first&key=last&order=newest', `&from=cursor:${cursor}`)
+      assert.deepEqual(
+        older.flatMap(({ records }) => pluck(records, 'text')),
+        ['first'],
+      )
+    },
+  )
+
+  await t.test('from=-N also stops searching when its time is up', async (t) => {
+    let slow: Promise<void> | undefined
+    t.mock.method(log, 'beforeRead', () => (slow ??= sleep(1_100)))
+    assert.equal((await api.get(`/v1/topics/large/records?${tooFar}`)).body.olderMayExist, true)
   })
 
   await t.test('scanned bytes count against the read limit', async () => {

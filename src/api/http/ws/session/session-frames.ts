@@ -8,6 +8,7 @@ import {
   cursorText,
   endReasonSchema,
   fixedUntilSchema,
+  olderMayExist,
   partitionNumber,
   problemSchema,
   producerIdSchema,
@@ -140,6 +141,7 @@ const subscribed = z
     positions,
     cursor,
     until: fixedUntilSchema,
+    olderMayExist,
     ...GROUP_FIELDS.subscribed,
   })
   .openapi('SubscribedFrame', {

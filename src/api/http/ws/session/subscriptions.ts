@@ -134,6 +134,7 @@ export class TopicInSession implements SessionSubscription {
       positions,
       cursor: subscription.cursor,
       until: subscription.until,
+      olderMayExist: start.olderMayExist,
     })
     if (start.reset?.reason === 'offset-trimmed') this.#sendReset(subscription, start.reset.lost)
     flow.run().catch((error: unknown) => {
