@@ -590,6 +590,14 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        priorities:
+          type:
+            - integer
+            - "null"
+          minimum: 2
+          maximum: 10
+          description: "The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists."
+          format: int64
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
@@ -640,6 +648,7 @@ components:
         - dedupWindowMs
         - dedupWindowCount
         - partitioner
+        - priorities
         - keyIndex
         - keyPlacement
         - kafkaSettings
@@ -1388,14 +1397,22 @@ components:
           maximum: 100000
           description: "The most records of a queue that all workers together hold at a time. null: no limit."
           format: int64
-        ratePerSecond:
+        concurrencyPerKey:
           type:
             - integer
             - "null"
           minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          maximum: 100000
+          description: "The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit."
           format: int64
+        ratePerSecond:
+          type:
+            - number
+            - "null"
+          minimum: 0.00001
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit."
+          format: double
         order:
           type: string
           enum:
@@ -1498,14 +1515,22 @@ components:
           maximum: 100000
           description: "The most records of a queue that all workers together hold at a time. null: no limit."
           format: int64
-        ratePerSecond:
+        concurrencyPerKey:
           type:
             - integer
             - "null"
           minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          maximum: 100000
+          description: "The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit."
           format: int64
+        ratePerSecond:
+          type:
+            - number
+            - "null"
+          minimum: 0.00001
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit."
+          format: double
         order:
           type: string
           enum:
@@ -1531,6 +1556,7 @@ components:
         - retryMs
         - maxRetryMs
         - maxConcurrency
+        - concurrencyPerKey
         - ratePerSecond
         - order
         - maxOpen
@@ -2424,6 +2450,14 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        priorities:
+          type:
+            - integer
+            - "null"
+          minimum: 2
+          maximum: 10
+          description: "The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists."
+          format: int64
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.

@@ -56,6 +56,10 @@ func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[New
 	if hash == nil {
 		return IngestResult{}, fmt.Errorf("this client does not support the partitioner '%s'", found.Config.Partitioner)
 	}
+	if found.Config.Priorities != nil {
+		// Each partition is a priority, so a record that names none gets the middle one, whatever its key.
+		hash = func([]byte) uint32 { return uint32(len(found.Partitions) / 2) }
+	}
 	load := ingest{client: c, topic: topic, loadID: loadID, hash: hash}
 	err = load.run(ctx, records, len(found.Partitions))
 	return load.result, err

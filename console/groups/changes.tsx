@@ -43,7 +43,9 @@ export function ChangeDialog({
 }
 
 function Pause(props: DialogProps) {
-  const { name, paused, kafka } = props.group
+  const { name, heldUntil, kafka } = props.group
+  // A hold can begin or end while the dialog is open, which must not reverse what its button does.
+  const [paused] = useState(props.group.paused || heldUntil !== undefined)
   const verb = paused ? 'Resume' : 'Pause'
   const webhook = webhookNameOf(name)
   return (

@@ -77,7 +77,7 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
           <div class="row">
             {(group.paused || group.kafka !== 'classic') && (
               <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'pause' })}>
-                {group.paused ? 'Resume' : 'Pause'}
+                {group.paused || group.heldUntil !== undefined ? 'Resume' : 'Pause'}
               </Button>
             )}
             <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'seek' })}>

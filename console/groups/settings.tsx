@@ -31,7 +31,7 @@ export function Settings({ group, onChange, isDeletable }: ChangeProps & { isDel
           byDefault={isWebhook ? mode : 'ordered'}
         />
         {groupSettings.names
-          .filter((name) => mode === 'queue' || name !== 'order')
+          .filter((name) => mode === 'queue' || (name !== 'order' && name !== 'concurrencyPerKey'))
           .map((name) => (
             <SettingRow
               name={name}

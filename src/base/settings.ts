@@ -11,7 +11,13 @@ export type Setting = {
   /** If set, the setting accepts null, and this text says what null means. */
   readonly nullMeans?: string
 } & (
-  | { readonly kind: 'number'; readonly default: number | null; readonly min: number; readonly max: number }
+  | {
+      readonly kind: 'number'
+      readonly default: number | null
+      readonly min: number
+      readonly max: number
+      readonly hasFractions?: true
+    }
   | { readonly kind: 'word'; readonly default: string; readonly words: readonly [string, ...string[]] }
   | { readonly kind: 'flag'; readonly default: boolean }
   | { readonly kind: 'name'; readonly default: string | null; readonly pattern: RegExp }
@@ -126,7 +132,10 @@ function allows(setting: Setting, value: unknown): boolean {
       return isJsonObject(value) && new Blob([JSON.stringify(value)]).size <= setting.maxBytes
     case 'number':
       return (
-        typeof value === 'number' && Number.isInteger(value) && value >= setting.min && value <= setting.max
+        typeof value === 'number' &&
+        (setting.hasFractions ?? Number.isInteger(value)) &&
+        value >= setting.min &&
+        value <= setting.max
       )
   }
 }
@@ -144,7 +153,7 @@ function allowedValues(setting: Setting): string {
     case 'object':
       return `at most ${setting.maxBytes} bytes`
     case 'number':
-      return `a whole number from ${setting.min} to ${setting.max}`
+      return `a ${setting.hasFractions ? '' : 'whole '}number from ${setting.min} to ${setting.max}`
   }
 }
 

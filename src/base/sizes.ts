@@ -40,6 +40,7 @@ export function amountText(name: string, value: number): string | number {
 /** Parses the value of a numeric setting. Its name says which units it takes, and what a plain number counts. Undefined if it is invalid. */
 export function parseAmount(name: string, text: string): number | undefined {
   if (/^-?\d+$/.test(text)) return Number(text)
+  if (name === 'ratePerSecond' && /^\d*\.\d+$/.test(text)) return Number(text)
   const unit = unitOf(name)
   return unit && (unit === 'size' ? parseSize : parseDuration)(text)
 }

@@ -178,6 +178,16 @@ export const TOPIC_SETTINGS = {
     isFixed: true,
     doc: 'The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client.',
   },
+  // Fixed at creation: it gives the partitions their meaning, and each queue notes it when it is created.
+  priorities: {
+    kind: 'number',
+    default: null,
+    min: 2,
+    max: 10,
+    isFixed: true,
+    nullMeans: 'none',
+    doc: 'The number of priorities, each of which is one partition. Queues start the records of priority 0 first.',
+  },
   keyIndex: {
     kind: 'flag',
     default: false,
@@ -267,6 +277,30 @@ export function archiveProblem(config: TopicConfig): ConfigProblem | undefined {
         hint: `${total} covers the whole history, including the part on the disks. Raise it, or lower ${local}.`,
       }
   return undefined
+}
+
+/** What contradicts `priorities` in a topic with this many partitions, if it has priorities. */
+export function prioritiesProblem(config: TopicConfig, partitionCount: number): ConfigProblem | undefined {
+  const { priorities } = config
+  if (priorities === null) return undefined
+  const field = isCompacted(config) ? 'cleanup' : config.keyIndex ? 'keyIndex' : undefined
+  if (field !== undefined)
+    return {
+      field,
+      detail: `A topic cannot have both priorities=${priorities} and ${field}=${config[field]}, because priorities spread the records of a key over several partitions.`,
+      hint: 'Keep the jobs in the topic with priorities, and the latest values in a second topic.',
+    }
+  if (partitionCount === priorities) return undefined
+  return {
+    field: 'partitions',
+    detail: `A topic cannot have both priorities=${priorities} and partitions=${partitionCount}, because each priority is one partition.`,
+    hint: 'Leave out `partitions`. A queue can have any number of workers for each partition.',
+  }
+}
+
+/** The priority of a record that names none: the middle one, or the less urgent of two. Undefined if the topic has no priorities. */
+export function defaultPriority({ priorities }: Pick<TopicConfig, 'priorities'>): number | undefined {
+  return priorities === null ? undefined : Math.floor(priorities / 2)
 }
 
 export function leaderDomainsOf({ leaderDomains }: Pick<TopicConfig, 'leaderDomains'>): readonly string[] {

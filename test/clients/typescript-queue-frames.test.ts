@@ -28,3 +28,20 @@ test('a delivery causes a credit frame only if the bytes run low', async (t) => 
   await deliver(1, 600_000)
   assert.deepEqual(group.sent('credit', 'records'), [3, 0])
 })
+
+test('after a hold, records that wait or are on their way start only if the broker says that it is over', async (t) => {
+  const group = await scriptedGroup(t, 'queue', {}, 1)
+  const reply = (paused?: true) =>
+    group.receive({ type: 'acked', id: group.sent('ack', 'id').at(-1), lost: [], paused })
+  await group.records([0, 1], DELIVERY)
+  group.started[0]!.release({ delayMs: 60_000, holdGroup: true })
+  await group.finish()
+  await reply()
+  await group.records([2], DELIVERY)
+  await reply(true)
+  assert.deepEqual([group.offsets(), group.sent('ack', 'released')], [[0], ['0@0', '0@1', '0@2']])
+  await reply()
+  await group.records([3], DELIVERY)
+  await reply()
+  assert.deepEqual(group.offsets(), [0, 3])
+})

@@ -51,6 +51,10 @@ export interface Plan {
   /** The mean pause of a writer. */
   readonly pauseMs: number
   readonly partitions: number
+  /** Whether the group of `queues` has `concurrencyPerKey` and a rate, and its workers hold it instead of failing. */
+  readonly limitsQueue: boolean
+  /** See `hasPriorities`. */
+  readonly wantsPriorities: boolean
   readonly keyCount: number
   /** Whether retention, trims and compaction also apply to the outputs. They then excuse many a missing one. */
   readonly cleansOutputs: boolean
@@ -75,6 +79,15 @@ export function consumerDelayOf({ features }: Plan): number {
   return features.includes('archive') ? 2_000 : 0
 }
 
+/** Whether the partitions of the inputs are priorities. Those allow no key index, compaction or growth. */
+export function hasPriorities({ wantsPriorities, partitions, features }: Plan): boolean {
+  return (
+    wantsPriorities &&
+    partitions > 1 &&
+    !features.some((feature) => feature === 'compaction' || EXCLUSIVE.includes(feature))
+  )
+}
+
 export function drawPlan(random: Random): Plan {
   const share = random.pick([0.25, 0.4, 0.6])
   const excluded = random.pick(EXCLUSIVE)
@@ -92,6 +105,8 @@ export function drawPlan(random: Random): Plan {
     // Each feature adds actors, or work for each record. This keeps the cost of a seed about the same.
     pauseMs: 150 * Math.max(2, features.length),
     partitions: random.pick([1, 2]),
+    limitsQueue: random.fork('limits').chance(0.5),
+    wantsPriorities: random.fork('priorities').chance(0.7),
     keyCount: random.pick([2, 8, 20]),
     cleansOutputs: random.chance(0.3),
     largeRate: random.pick([0, 0, 0.05]),

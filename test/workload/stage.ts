@@ -8,7 +8,7 @@ import { Violation } from '../sim/harness/judge.ts'
 import type { Random } from '../support/random.ts'
 import type { Effects } from './meetings.ts'
 import type { Entry, Model } from './model.ts'
-import { consumerDelayOf, type Feature, type Mishap, type Plan } from './plan.ts'
+import { consumerDelayOf, hasPriorities, type Feature, type Mishap, type Plan } from './plan.ts'
 
 const RETRY_MS = 100
 const TRY_MS = 4_000
@@ -191,7 +191,11 @@ export class Stage {
   draft(fields: Partial<Entry> = {}): Entry {
     const id = `r${++this.run.recordCount}`
     const { topic = this.anyTopic(), key = fields.job === undefined ? this.anyKey() : id } = fields
-    const partition = hashPartition('murmur2', key, this.partitionCounts.get(topic)!)
+    const partition = hashPartition(
+      'murmur2',
+      this.#hasPriorities(topic) ? id : key,
+      this.partitionCounts.get(topic)!,
+    )
     const sentAtMs = performance.now()
     const times = { sentAtMs, settledAtMs: Infinity, showsFromMs: sentAtMs }
     return this.model.add({
@@ -207,13 +211,18 @@ export class Stage {
   }
 
   /** The record as the library takes it. Its value is its id, in an array if it needs JSON. A tombstone has its id in a header. */
-  recordOf({ id, key, partition, isTombstone }: Entry, mayBeLarge = false) {
-    if (isTombstone) return { key, partition, headers: { id } }
+  recordOf({ id, topic, key, partition, isTombstone }: Entry, mayBeLarge = false) {
+    const place = this.#hasPriorities(topic) ? { priority: partition } : { partition }
+    if (isTombstone) return { key, ...place, headers: { id } }
     const isLarge = mayBeLarge && this.random.chance(this.plan.largeRate)
     // This is not random, because a retry must send the same record.
     const isMedium = this.has('archive') && Number(id.slice(1)) % MEDIUM.every === 0
     const text = id.padEnd(isLarge ? LARGE_BYTES : isMedium ? MEDIUM.bytes : 0)
-    return this.has('schemas') ? { key, partition, value: [text] } : { key, partition, text }
+    return this.has('schemas') ? { key, ...place, value: [text] } : { key, ...place, text }
+  }
+
+  #hasPriorities(topic: string): boolean {
+    return topic === this.inputs && hasPriorities(this.plan)
   }
 
   anyTopic(): string {

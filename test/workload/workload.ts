@@ -12,7 +12,7 @@ import { startWriters } from './actors/writers.ts'
 import { Backups } from './backups.ts'
 import type { Effects } from './meetings.ts'
 import { Model, type Cleanup } from './model.ts'
-import type { Feature, Plan } from './plan.ts'
+import { hasPriorities, type Feature, type Plan } from './plan.ts'
 import { CREATION_OBSTACLES, Failure, LATE_MS_MAX, sleep, Stage, type Run, type Target } from './stage.ts'
 import { Standby } from './standby.ts'
 
@@ -185,6 +185,7 @@ export class Workload implements Run {
         tombstoneMs: 1_000,
         dedupWindowMs: DEDUP_MS,
         keyIndex: director.has('conditions') && topic === director.inputs,
+        priorities: hasPriorities(this.plan) && topic === director.inputs ? this.plan.partitions : null,
         keyPlacement: director.has('added-partitions') ? 'free' : 'checked',
         schema: director.has('schemas') ? { type: 'array', items: { pattern: '^\\S+ *$' } } : null,
         ...(director.has('archive') && { archive: true, localRetentionMs: 1_000 }),

@@ -203,6 +203,17 @@ class GroupsTest(IsolatedAsyncioTestCase):
         await busy
         self.assertEqual((self.sent("done"), self.sent("delayMs")), ([], [2_000]))
 
+    async def test_a_release_can_hold_the_group(self) -> None:
+        stop = asyncio.Event()
+
+        async def handle(record: GroupRecord) -> None:
+            stop.set()
+            record.release(delay=2, hold_group=True)
+
+        async with SynodClient(self.url) as client:
+            await client.work("t", handle, group="g", stop=stop)
+        self.assertEqual((self.sent("delayMs"), self.sent("holdGroup")), ([2_000], [True]))
+
     async def test_warns_if_the_last_acks_are_not_confirmed(self) -> None:
         self.confirms_end = False
         with (

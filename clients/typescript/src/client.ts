@@ -391,9 +391,9 @@ function writingCalls(
       ),
     async produceBytes(topic, value, more = {}) {
       checked(more, OPTIONS.produceBytes)
-      const { key, partition, acks, contentType = 'application/octet-stream' } = more
+      const { key, partition, priority, acks, contentType = 'application/octet-stream' } = more
       const keyQuery = key instanceof Uint8Array ? { keyBase64: base64Of(key) } : { key }
-      const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, acks })}`
+      const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, priority, acks })}`
       const headers = { ...recordHeaders(more), ...produceHeaders(more), 'content-type': contentType }
       // Copy, so that retries send the same bytes even if the caller changes its buffer.
       const body = new Uint8Array(value)

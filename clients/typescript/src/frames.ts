@@ -54,8 +54,9 @@ export interface Ack {
   readonly done?: readonly string[]
   readonly failed?: readonly (Failure & { readonly record: string; readonly fence?: number })[]
   readonly released?: readonly string[]
-  /** `delayMs` and `fence` apply to the records in `released`. */
+  /** `delayMs`, `holdGroup` and `fence` apply to the records in `released`. */
   readonly delayMs?: number | undefined
+  readonly holdGroup?: true
   readonly fence?: number
   readonly extend?: boolean
 }

@@ -13,7 +13,7 @@ export interface IngestResult {
 
 export interface IngestTopic {
   readonly partitions: readonly unknown[]
-  readonly config: { readonly partitioner: string }
+  readonly config: { readonly partitioner: string; readonly priorities?: number | null }
 }
 
 interface IngestTarget {
@@ -54,6 +54,7 @@ export async function ingest(
     throw new Error(`This client does not support the partitioner '${config.partitioner}'.`)
   const batchBytes = Math.min(BATCH_BYTES, Math.floor(BUFFER_BYTES / partitionCount))
   const [first, rest] = [`${loadId}#0`, `${loadId}#1`]
+  const middle = config.priorities ? Math.floor(config.priorities / 2) : undefined
   const pending = new Map<number, Pending>()
   const result = { stored: 0, duplicates: 0 }
 
@@ -76,10 +77,14 @@ export async function ingest(
   }
 
   for await (const record of records) {
-    const partition = record.partition ?? hash(keyBytesOf(record) ?? encoder.encode(loadId)) % partitionCount
+    const partition =
+      record.partition ??
+      record.priority ??
+      middle ??
+      hash(keyBytesOf(record) ?? encoder.encode(loadId)) % partitionCount
     const batch = pending.get(partition) ?? { producerId: first, seq: 0, records: [], bytes: 0 }
     pending.set(partition, batch)
-    const json = stringifyJson({ ...record, partition })
+    const json = stringifyJson(typeof record.priority === 'number' ? record : { ...record, partition })
     batch.records.push(json)
     batch.bytes += encoder.encode(json).length
     if (batch.records.length === BATCH_RECORDS || batch.bytes >= batchBytes) await flush(partition, batch)

@@ -24,7 +24,7 @@ const FEED = [
 export const OPTIONS = {
   call: CALL,
   produce: ['schema', ...PRODUCE],
-  produceBytes: ['key', 'partition', 'contentType', 'headers', ...PRODUCE],
+  produceBytes: ['key', 'partition', 'priority', 'contentType', 'headers', ...PRODUCE],
   transact: ['done', 'idempotencyKey', ...CALL],
   ingest: ['loadId', ...CALL],
   readBytes: READ,

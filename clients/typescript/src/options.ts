@@ -84,6 +84,8 @@ export interface IngestOptions extends CallOptions {
 export interface ProduceBytesOptions extends ProduceOptions {
   readonly key?: string | Uint8Array | undefined
   readonly partition?: number | undefined
+  /** For a topic with `priorities`, instead of `partition`. 0 is the most urgent. */
+  readonly priority?: number | undefined
   readonly contentType?: string | undefined
   readonly headers?: Readonly<Record<string, string | Uint8Array>> | undefined
 }

@@ -38,6 +38,8 @@ export interface RecordInput<Value = unknown> {
   /** More headers, with values of any bytes. */
   readonly headersBase64?: Readonly<Record<string, string>>
   readonly partition?: number
+  /** For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one. */
+  readonly priority?: number
   /**
    * The call is stored only if the latest record of this key has this offset, or with -1 if the key has no value. Otherwise it
    * rejects with `key-changed`. All its records must go to one partition, and the topic needs `keyIndex`.

@@ -20,11 +20,12 @@ export function unitsOf(name: string): readonly Unit[] {
 
 /** The largest unit that gives a whole number, because a setting must never appear rounded. */
 export function unitFor(name: string, value: number): Unit {
-  return unitsOf(name).findLast(([, size]) => value % size === 0 && (value > 0 || size === 1))!
+  return unitsOf(name).findLast(([, size]) => size === 1 || (value > 0 && value % size === 0))!
 }
 
 /** Formats a setting's value with its unit, such as "7 days", "90 seconds", "1 MiB" or "1,000". */
 export function amountText(name: string, value: number): string {
+  if (!Number.isInteger(value)) return String(value)
   const [unit, size] = unitFor(name, value)
   return `${countText(value / size)} ${value === size && unit !== 'ms' ? unit.replace(/s$/, '') : unit}`.trim()
 }

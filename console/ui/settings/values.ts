@@ -26,7 +26,8 @@ export function mistakeIn(name: SettingName, value: SettingValue): string | unde
   if (setting.kind === 'name' && typeof value === 'string' && !setting.pattern.test(value))
     return 'Enter the name of a topic.'
   if (setting.kind !== 'number' || typeof value !== 'number') return undefined
-  if (!Number.isInteger(value)) return 'Enter a whole number.'
+  if (setting.hasFractions && Number.isNaN(value)) return 'Enter a number.'
+  if (!setting.hasFractions && !Number.isInteger(value)) return 'Enter a whole number.'
   if (value < setting.min) return `The minimum is ${amountText(name, setting.min)}.`
   return value > setting.max ? `The maximum is ${amountText(name, setting.max)}.` : undefined
 }

@@ -95,13 +95,23 @@ export async function findTopicWith(caller: Caller, name: string, partition: num
 export function findOrCreateTopic(
   caller: Caller,
   name: string,
-  records: readonly { readonly partition: number | undefined }[] = [],
+  records: readonly { readonly partition: number | undefined; readonly priority?: number | undefined }[] = [],
 ): Topic | Promise<Topic> {
   rejectInternalTopic(name)
   const topic = caller.ports.topics.known(name)
+  // A topic that is created automatically has no priorities, and could never get them.
+  if (topic === undefined && records.some(({ priority }) => priority !== undefined))
+    return findPrioritized(caller, name)
   if (topic === undefined) return findOrCreateUnknown(caller, name)
   for (const { partition = 0 } of records)
     if (partition >= topic.partitions.length) return findTopic(caller, name, { linearizable: true })
+  return topic
+}
+
+async function findPrioritized(caller: Caller, name: string): Promise<Topic> {
+  checkName('topic', name)
+  const topic = await caller.ports.topics.find(name)
+  if (topic === undefined) throw topicNotFound(caller, name, { priorities: 3 })
   return topic
 }
 

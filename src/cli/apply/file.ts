@@ -197,7 +197,7 @@ export class DeclarationFile {
 function converted(value: unknown, { type, format }: Shape, name: string): unknown {
   if (value === null && type === 'object') return {}
   if (typeof value !== 'string') return value
-  if ([type].flat().includes('integer')) return parseAmount(name, value) ?? value
+  if ([type].flat().includes('integer') || format === 'double') return parseAmount(name, value) ?? value
   const ms = format === 'date-time' ? parseTimestamp(value) : undefined
   return ms === undefined ? value : timeText(ms)
 }

@@ -1,7 +1,13 @@
 // Compares the topics of the file with those of the cluster.
 import type { Schemas } from 'synod-client/api'
 import { mapConcurrently } from '../../base/collections.ts'
-import { isCompacted, schemaBytes, TOPIC_SETTINGS, type TopicConfig } from '../../base/topic-settings.ts'
+import {
+  isCompacted,
+  prioritiesProblem,
+  schemaBytes,
+  TOPIC_SETTINGS,
+  type TopicConfig,
+} from '../../base/topic-settings.ts'
 import {
   fixedTopicProblem,
   isInternalTopic,
@@ -56,7 +62,8 @@ export async function topicSteps(planning: Planning, topics: Section<DeclaredTop
   const parts = await mapConcurrently(
     checked,
     READS_AT_ONCE,
-    async ({ topic, path, declared, before, settings, future, takes }) => {
+    async ({ topic, path, declared, before, settings, future, takes, conflict }) => {
+      if (conflict !== undefined) file.fault(path, conflict.detail, conflict.hint)
       const factor =
         before?.replicationFactor ??
         declared.replicationFactor ??
@@ -113,7 +120,7 @@ function topicChange(
     TOPIC_DEFAULTS,
     (each) => isDropped(each) && !KEPT.includes(each),
   )
-  const partitionCount = declared.partitions ?? before?.partitionCount ?? 1
+  const partitionCount = declared.partitions ?? before?.partitionCount ?? declared.config?.priorities ?? 1
   const future = futureTopic(
     { ...actual, ...settings.config } as TopicConfig,
     partitionCount,
@@ -123,7 +130,7 @@ function topicChange(
     partitions: future.addedCount,
     schemaBytes: schemaBytes(future.config) - schemaBytes({ schema: before?.config.schema ?? null }),
   }
-  return { settings, future, takes }
+  return { settings, future, takes, conflict: prioritiesProblem(future.config, partitionCount) }
 }
 
 function isFitForDeadLetters(topic: FutureTopic | Schemas['TopicSummary'] | undefined): boolean | undefined {

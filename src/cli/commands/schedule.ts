@@ -63,6 +63,7 @@ export function addSchedule(program: Command, output: Output): void {
     .option('--time-zone <name>', 'the time zone of --cron, such as Europe/Berlin (default: UTC)')
     .option('--key <key>', 'the key of the record')
     .option('--partition <number>', 'the partition of the record', parseWhole)
+    .option('--priority <number>', 'in a topic with priorities: 0 is the most urgent', parseWhole)
     .option('--text', 'store the value as text, even if it is valid JSON')
     .addOption(retryForOption())
   withClientOptions(

@@ -1,7 +1,7 @@
 import type { Schemas } from 'synod-client/api'
 import { parseJsonIfValid, isJsonObject } from '../../base/json.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
-import { hasKeyIndex, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
+import { defaultPriority, hasKeyIndex, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
 import { hashPartition } from '../../services/log/port/partitioner.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
 import { postBatch } from '../client/calls.ts'
@@ -20,7 +20,7 @@ export interface ImportedRecord {
 
 export interface ImportPlacement {
   readonly partitionCount: number
-  readonly config: Pick<TopicConfig, 'partitioner' | 'cleanup' | 'keyIndex' | 'keyPlacement'>
+  readonly config: Pick<TopicConfig, 'partitioner' | 'priorities' | 'cleanup' | 'keyIndex' | 'keyPlacement'>
   /** Whether to ignore the partitions in the file. */
   readonly isRepartitioned: boolean
   /** How many lines without a key have been placed. */
@@ -131,6 +131,8 @@ function checkKey(line: Line, lineNumber: number, partition: number, placement: 
 function chosenPartition({ key, keyBase64 }: Line, placement: ImportPlacement): number {
   const { partitionCount } = placement
   const { partitioner } = placement.config
+  const priority = defaultPriority(placement.config)
+  if (priority !== undefined) return priority
   if (typeof key === 'string') return hashPartition(partitioner, key, partitionCount)
   if (typeof keyBase64 === 'string')
     return hashPartition(partitioner, Buffer.from(keyBase64, 'base64'), partitionCount)

@@ -246,6 +246,7 @@ export class Administration {
         config,
         deadLetterOwner,
         partitions,
+        hasPriorities: ref.topic.config.priorities !== null || undefined,
         starts,
         ...more,
       })

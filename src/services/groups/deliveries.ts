@@ -279,7 +279,7 @@ function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetche
 
 function settleCommand(
   ref: GroupRef,
-  { delivery: token, done, failed, released, delayMs, rest, extend }: Settlement,
+  { delivery: token, done, failed, released, delayMs, holdGroup, rest, extend }: Settlement,
 ): SettleCommand {
   const { group, delivery, runs } = decodeToken(ref, token)
   // The machine truncates a reason to its exact limit. This rough cut only keeps a long one out of the log.
@@ -296,6 +296,7 @@ function settleCommand(
     nack: failed?.map(short),
     release: released && toRuns(released),
     delayMs,
+    holdGroup,
     rest: rest && short(rest),
     extend,
   }

@@ -1,7 +1,7 @@
 import { ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
-import { hasKeyIndex } from '../../base/topic-settings.ts'
+import { defaultPriority, hasKeyIndex } from '../../base/topic-settings.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { requireWritableTopic } from '../log/port/log.ts'
@@ -165,6 +165,7 @@ function planOf(
 
 /** Chooses the partition when the record is due, as the topic may have gained partitions or a key index. Undefined means any. */
 function partitionOf({ config, partitions }: Topic, { key, partition }: ScheduledRecord): number | undefined {
+  if (config.priorities !== null) return partition ?? defaultPriority(config)
   if (key === undefined || (partition !== undefined && !hasKeyIndex(config))) return partition
   return hashPartition(config.partitioner, key, partitions.length)
 }

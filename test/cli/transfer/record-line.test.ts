@@ -4,7 +4,13 @@ import { CommandError } from '../../../src/cli/process/errors.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
 const KEPT = {
-  config: { partitioner: 'crc32', cleanup: 'delete', keyIndex: false, keyPlacement: 'checked' },
+  config: {
+    partitioner: 'crc32',
+    priorities: null,
+    cleanup: 'delete',
+    keyIndex: false,
+    keyPlacement: 'checked',
+  },
   partitionCount: 4,
   isRepartitioned: false,
   keylessCount: 0,

@@ -82,9 +82,20 @@ function checkPartition({
     group.mode === 'ordered' || open.at(-1)![0] < next,
     'The open records of a queue are below its position.',
   )
-  const leasedKeys = open.flatMap(([, { state, key }]) => (state === 'running' ? (key ?? []) : []))
-  const busyKeys = new Set(leasedKeys)
-  assert.equal(busyKeys.size, leasedKeys.length, 'A key has one running record at most.')
+  const { concurrencyPerKey, order } = group.config
+  const limit = concurrencyPerKey ?? (order === 'key' ? 1 : Infinity)
+  const counted = concurrencyPerKey !== null || group.hasPriorities ? group.partitions : [{ records }]
+  const leasedKeys = counted
+    .flatMap((partition) => [...(partition.records?.byOffset.values() ?? [])])
+    .flatMap(({ state, key }) => (state === 'running' ? (key ?? []) : []))
+  const runningOf = (key: number) => leasedKeys.filter((other) => other === key).length
+  // A change may have lowered concurrencyPerKey below what is running.
+  if (concurrencyPerKey === null || group.revision === 1)
+    assert.ok(
+      leasedKeys.every((key) => runningOf(key) <= limit),
+      'A key has one running record at most, or concurrencyPerKey.',
+    )
+  const busyKeys = new Set(leasedKeys.filter((key) => runningOf(key) >= limit))
   const ready = open.filter(
     ([, { state, key }]) =>
       state === 'delayed' && (key === undefined || (!busyKeys.has(key) && busyKeys.add(key))),

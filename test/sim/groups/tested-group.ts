@@ -51,6 +51,7 @@ export class TestedGroup {
       timeoutMs,
       maxRetryMs: 1_000,
       maxConcurrency: this.mode === 'queue' ? maxConcurrency : null,
+      concurrencyPerKey: null,
       ratePerSecond: this.mode === 'queue' ? ratePerSecond : null,
       maxAttempts,
       retryMs,

@@ -136,7 +136,13 @@ test('finding a record', WITH_BROWSER, async (t) => {
     assert.equal(new Set(lines).size, 1_300)
     const placement = {
       partitionCount: 1,
-      config: { partitioner: 'murmur2', cleanup: 'delete', keyIndex: false, keyPlacement: 'checked' },
+      config: {
+        partitioner: 'murmur2',
+        priorities: null,
+        cleanup: 'delete',
+        keyIndex: false,
+        keyPlacement: 'checked',
+      },
       isRepartitioned: false,
       keylessCount: 0,
     } as const

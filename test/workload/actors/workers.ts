@@ -7,6 +7,8 @@ import type { Entry } from '../model.ts'
 import { Failure, isExplainedDamage, sleep, type Client, type Stage } from '../stage.ts'
 
 const GROUP_CONFIG = { leaseMs: 5_000, maxAttempts: null, retryMs: 50, maxRetryMs: 500 }
+const LIMITS = { concurrencyPerKey: 2, ratePerSecond: 500.5 }
+const GROUP_HOLD = { delayMs: 200, holdGroup: true }
 const KINDS = [
   { feature: 'ordered-groups', mode: 'ordered', config: {} },
   { feature: 'queues', mode: 'queue', config: {} },
@@ -26,17 +28,29 @@ export async function startWorkers(stage: Stage): Promise<void> {
   const { api } = stage.connect()
   for (const { feature, mode, config } of KINDS.filter((kind) => stage.has(kind.feature))) {
     const params = { path: { topic: stage.inputs, group: feature } }
-    const body = { mode, from: 'earliest', config: { ...GROUP_CONFIG, ...config } }
+    const isLimited = feature === 'queues' && stage.plan.limitsQueue
+    const body = { mode, from: 'earliest', config: { ...GROUP_CONFIG, ...config, ...(isLimited && LIMITS) } }
     await stage.must(() => api.PUT('/v1/topics/{topic}/groups/{group}', { params, body }))
     stage.groups.set(feature, () => true)
     stage.repeat('observer', 1_000, () =>
       stage.attempt(api.GET('/v1/topics/{topic}/groups/{group}', { params })),
     )
+    if (isLimited) stage.repeat('observer of keys', 500, () => checkKeyLimit(stage, api, feature))
     const outputs = new Map<string, Entry>()
     for (let count = 0; count < 2; count++)
       stage.spawn(`worker of ${feature}`, () => work(stage, feature, outputs))
   }
   if (stage.has('webhooks')) await startWebhook(stage, api)
+}
+
+/** Asks the coordinator, because a worker may still be busy with a record whose lease has expired. */
+async function checkKeyLimit(stage: Stage, api: Client['api'], group: string): Promise<void> {
+  const params = { path: { topic: stage.inputs, group }, query: { state: 'running' } } as const
+  const result = await stage.attempt(api.GET('/v1/topics/{topic}/groups/{group}/records', { params }))
+  if (result instanceof Failure) return
+  const keys = result.data!.items.flatMap(({ key }) => key ?? [])
+  const crowded = keys.find((key) => keys.filter((other) => other === key).length > LIMITS.concurrencyPerKey)
+  stage.model.demand(crowded === undefined, 'order', `Too many records of the key ${crowded} run at once.`)
 }
 
 /** With transactions it stores its outputs and its acks together. Otherwise it produces each output `from` its input. */
@@ -47,7 +61,10 @@ async function work(stage: Stage, group: (typeof KINDS)[number]['feature'], outp
   const handle = async (records: GroupBatch): Promise<void> => {
     const jobs = records.map((record) => jobOf(group, model.saw(record)))
     if (stage.mishap('holds')) await sleep(random.between(0, HOLD_MS_MAX))
-    if (stage.mishap('fails')) throw new JobFailed()
+    if (stage.mishap('fails')) {
+      if (group === 'queues' && stage.plan.limitsQueue) records[0]!.release(GROUP_HOLD)
+      throw new JobFailed()
+    }
     if (isTransactional) await transact(stage, client, records, jobs)
     else {
       const job = jobs[0]!

@@ -157,6 +157,7 @@ class SynodClient(GroupCalls):
         *,
         key: str | bytes | None = None,
         partition: int | None = None,
+        priority: int | None = None,
         content_type: str = "application/octet-stream",
         headers: Mapping[str, str | bytes] | None = None,
         idempotency_key: str | None = None,
@@ -167,7 +168,8 @@ class SynodClient(GroupCalls):
         max_tries: int | None = None,
     ) -> Receipt:
         """Like `produce`, for one raw value, in a request of its own. `idempotency_key` lasts 10 minutes by default."""
-        payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
+        place = {**key_member(key), "partition": partition, "priority": priority}
+        payload = Payload.raw(value, place, content_type, headers or {})
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, max_tries)
         return (await call.run(idempotency_key, from_record))[0]
 

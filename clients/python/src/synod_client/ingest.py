@@ -54,12 +54,16 @@ class Ingest:
         )
         partition_count = len(topic.json()["partitions"])
         hash_key = _hash_of(topic.json()["config"]["partitioner"])
+        priorities = topic.json()["config"].get("priorities")
         batch_bytes = min(_BATCH_BYTES, _BUFFER_BYTES // partition_count)
         async for record in records if isinstance(records, AsyncIterable) else _as_async(records):
             members = dict(record.members)
             key = key_of(members)
             by_key = hash_key(as_bytes(self._key if key is None else key)) % partition_count
-            partition = members.setdefault("partition", by_key)
+            if "priority" in members:
+                partition = members["priority"]
+            else:
+                partition = members.setdefault("partition", priorities // 2 if priorities else by_key)
             batch = self._pending[partition]
             batch.records.append(dumps(members).encode())
             batch.size += len(batch.records[-1])

@@ -86,7 +86,10 @@ class NewRecord:
 
     @classmethod
     def json(cls, value: Any, **more: Any) -> Self:
-        """Any JSON, a dataclass or a pydantic model. Here and below, `more` takes `key`, `headers`, `partition`, `timestamp` and `expected_key_offset`."""
+        """
+        Any JSON, a dataclass or a pydantic model. Here and below, `more` takes `key`, `headers`, `partition`, `timestamp`,
+        `expected_key_offset`, and for a topic with priorities `priority`, of which 0 is the most urgent.
+        """
         return cls({"value": value, **_common(**more)})
 
     @classmethod
@@ -109,6 +112,7 @@ def _common(
     key: str | bytes | None = None,
     headers: Mapping[str, str | bytes | None] | None = None,
     partition: int | None = None,
+    priority: int | None = None,
     timestamp: datetime | None = None,
     expected_key_offset: int | None = None,
 ) -> dict[str, Any]:
@@ -120,6 +124,7 @@ def _common(
         else {name: each for name, each in given if not isinstance(each, bytes)},
         "headersBase64": {name: base64_of(each) for name, each in given if isinstance(each, bytes)} or None,
         "partition": partition,
+        "priority": priority,
         "timestamp": None if timestamp is None else timestamp.isoformat(),
         "expectedKeyOffset": expected_key_offset,
     }

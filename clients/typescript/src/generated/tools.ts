@@ -1023,6 +1023,11 @@ export interface components {
              * @enum {string}
              */
             partitioner: "crc32" | "murmur2";
+            /**
+             * Format: int64
+             * @description The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+             */
+            priorities: number | null;
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex: boolean;
             /**
@@ -1488,7 +1493,12 @@ export interface components {
             maxConcurrency?: number | null;
             /**
              * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             * @description The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+             */
+            concurrencyPerKey?: number | null;
+            /**
+             * Format: double
+             * @description The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
              */
             ratePerSecond?: number | null;
             /**
@@ -1557,7 +1567,12 @@ export interface components {
             maxConcurrency: number | null;
             /**
              * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             * @description The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+             */
+            concurrencyPerKey: number | null;
+            /**
+             * Format: double
+             * @description The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
              */
             ratePerSecond: number | null;
             /**
@@ -2075,6 +2090,11 @@ export interface components {
              * @enum {string}
              */
             partitioner?: "crc32" | "murmur2";
+            /**
+             * Format: int64
+             * @description The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+             */
+            priorities?: number | null;
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex?: boolean;
             /**

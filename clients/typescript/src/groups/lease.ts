@@ -28,8 +28,12 @@ export interface GroupRecord extends SynodRecord {
    * An error or a text is the reason, as if the handler had thrown it.
    */
   fail(failure?: Error | string | FailOptions): void
-  /** Gives the record back without counting the attempt. It is delivered again after `delayMs`: by default 1 s, at most 12 hours. */
-  release(options?: { readonly delayMs?: number | undefined }): void
+  /**
+   * Gives the record back without counting the attempt. It is delivered again after `delayMs`: by default 1 s, at most 12 hours.
+   * With `holdGroup`, no worker of the queue gets any record until then, which suits a 429 from an API. In an ordered group,
+   * `holdGroup` throws a TypeError.
+   */
+  release(options?: { readonly delayMs?: number | undefined; readonly holdGroup?: boolean | undefined }): void
 }
 
 export interface FailOptions extends Omit<Failure, 'reason'> {
@@ -52,7 +56,7 @@ export class LeaseLost extends Error {
 export type Outcome =
   | { readonly type: 'done' }
   | { readonly type: 'failed'; readonly failure: Failure }
-  | { readonly type: 'released'; readonly delayMs: number | undefined }
+  | { readonly type: 'released'; readonly delayMs: number | undefined; readonly holdGroup?: true }
 
 export const DONE: Outcome = { type: 'done' }
 /** The outcome of records that the library releases by itself. They can be delivered again at once. */
@@ -190,7 +194,17 @@ export class Lease {
       rawValue: () => this.#frame.values[this.#index],
       done: () => settle(DONE),
       fail: (failure) => settle(failed(failureOf(failure))),
-      release: ({ delayMs } = {}) => settle({ type: 'released', delayMs: delayWithinBounds(delayMs) }),
+      release: ({ delayMs, holdGroup } = {}) => {
+        if (holdGroup && this.delivery === undefined)
+          throw new TypeError(
+            '`holdGroup` needs a queue. In an ordered group, a release already holds up its partition.',
+          )
+        settle({
+          type: 'released',
+          delayMs: delayWithinBounds(delayMs),
+          ...(holdGroup && { holdGroup: true }),
+        })
+      },
     } satisfies Partial<GroupRecord>)
   }
 

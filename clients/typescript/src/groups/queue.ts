@@ -42,6 +42,8 @@ export class QueueMode implements Mode {
   #tickedAtMs = 0
   /** When a delivery or an extension last showed whether the group is paused. */
   #informedAtMs = 0
+  /** This worker has held the group, and no extension has shown since that the hold is over. */
+  #mayBeHeld = false
 
   constructor(link: Link, warnings: Warnings, { limit, waitMs }: Intake) {
     this.#link = link
@@ -100,7 +102,8 @@ export class QueueMode implements Mode {
     // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
     const retryAt = this.#limit === 1 ? -1 : this.#ready.findIndex(({ attempt }) => attempt > 1)
     if (retryAt < 0 && this.#ready.length < this.#limit && first.receivedAtMs > dueMs) return undefined
-    if (this.#tickedAtMs < this.#informedAtMs + FRESH_MS)
+    // A record that arrives during a hold may have been leased just before it, so the broker must confirm that one too.
+    if (!this.#mayBeHeld && this.#tickedAtMs < this.#informedAtMs + FRESH_MS)
       return this.#ready.splice(0, retryAt < 0 ? this.#limit : Math.min(Math.max(1, retryAt), this.#limit))
     this.#extend(first.delivery as Delivery, this.#tickedAtMs)
     this.#awaitedId = this.#lastId
@@ -212,6 +215,7 @@ export class QueueMode implements Mode {
 
   #request(delivery: Delivery, leases: readonly Lease[], ack: Ack, sentAtMs: number): void {
     this.#unconfirmed.set(++this.#lastId, { delivery, leases, ack, sentAtMs })
+    if (ack.holdGroup) this.#awaitedId = this.#lastId
     this.#send(this.#lastId, ack)
   }
 
@@ -228,6 +232,8 @@ export class QueueMode implements Mode {
     this.#ackDone(delivery, nowMs)
     if (leaseMs !== undefined) delivery.leaseMs = leaseMs
     if (ack.extend === true) this.#informedAtMs = nowMs
+    if (ack.holdGroup) this.#mayBeHeld = true
+    else if (ack.extend === true && paused !== true && Number(id) === this.#awaitedId) this.#mayBeHeld = false
     if (paused === true) this.releaseIdle(nowMs)
     if (lost.length === 0) return
     const ids = new Set(lost)
@@ -267,6 +273,12 @@ export class QueueMode implements Mode {
 function ackOf(delivery: string, leases: readonly Lease[], outcome: Outcome): Ack {
   const ids = leases.map(({ id }) => id)
   if (outcome.type === 'done') return { delivery, done: ids }
-  if (outcome.type === 'released') return { delivery, released: ids, delayMs: outcome.delayMs }
+  if (outcome.type === 'released')
+    return {
+      delivery,
+      released: ids,
+      delayMs: outcome.delayMs,
+      ...(outcome.holdGroup && { holdGroup: true }),
+    }
   return { delivery, failed: ids.map((record) => ({ record, ...outcome.failure })) }
 }

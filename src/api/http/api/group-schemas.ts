@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { invalidField } from '../../../base/errors.ts'
 import { KAFKA_GROUP_LIMITS } from '../../../services/groups/port/kafka.ts'
 import { GROUP_NAME, GROUP_NAME_HINT } from '../../../services/groups/port/name.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
@@ -72,6 +73,22 @@ export const failureShape = {
 export const releaseDelaySchema = count(`How long released records wait. Default: ${RELEASE_DELAY_MS}.`, {
   max: DELAY_MS_MAX,
 }).optional()
+
+export const holdGroupSchema = z
+  .boolean()
+  .optional()
+  .describe(
+    'Queues only: no worker gets any record until the released ones are due, as after a 429 from an API.',
+  )
+
+/** Refuses a `holdGroup` that would be ignored, because its worker would believe that the group is held. */
+export function checkHold(holdGroup: boolean | undefined, releases: boolean, invalid = invalidField): void {
+  if (holdGroup === true && !releases)
+    throw invalid(
+      '`holdGroup` is set, but no record is `released`.',
+      'Release a record. The hold lasts as long as its delay.',
+    )
+}
 
 export const topicIdSchema = z
   .string()

@@ -105,6 +105,8 @@ function valueSchema(setting: Setting, description: string): z.ZodType {
   if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
   if (setting.kind === 'object') return z.record(z.string(), z.unknown()).openapi({ description })
   if ('pattern' in setting) return z.string().regex(setting.pattern).openapi({ description })
+  if (setting.hasFractions)
+    return z.number().min(setting.min).max(setting.max).openapi({ description, format: 'double' })
   return count(description, setting)
 }
 
@@ -155,6 +157,9 @@ const headersSchema = z.record(z.string(), z.string().nullable()).openapi({
   example: { trace: 'abc' },
 })
 
+export const PRIORITY_DOC =
+  'For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.'
+
 export const recordInputSchema = z
   .strictObject({
     key: z.string().optional().describe('Records with the same key stay in one partition, in order.'),
@@ -174,6 +179,7 @@ export const recordInputSchema = z
       .optional()
       .describe('More headers, with values of any bytes in base64.'),
     partition: partitionNumber.optional(),
+    priority: count(PRIORITY_DOC, { max: 99_999 }).optional(),
     timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
     expectedKeyOffset: count(
       'Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records ' +

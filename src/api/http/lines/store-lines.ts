@@ -30,6 +30,7 @@ const WORTH_WAITING: readonly ErrorCode[] = ['topic-closed', 'topic-read-only', 
 export interface LinesTarget {
   readonly topic: string
   readonly partition: number | undefined
+  readonly priority: number | undefined
   readonly pointer: KeyPointer | undefined
   readonly options: AppendOptions
 }
@@ -91,12 +92,13 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
 type PlannedBatches = ReturnType<ReturnType<typeof planner>>
 
 /** Returns a generator of the batches to append. Each call parses the body again, which is cheaper than keeping 300 bytes per record. */
-function planner(exchange: Exchange, { partition, options }: LinesTarget, rules: LineRules) {
+function planner(exchange: Exchange, { partition, priority, options }: LinesTarget, rules: LineRules) {
   const { service, account, body, outgoing } = exchange
   const { topic } = rules
   const key = options.idempotency?.kind === 'key' ? options.idempotency : undefined
   // Lines without a key all go to one partition, and an idempotent retry chooses the same one.
   const free = partition ?? (key === undefined ? service.sticky.next(topic) : partitionOfKey(topic, key.key))
+  const isPrioritized = priority !== undefined || topic.config.priorities !== null
   const cost = Math.min(body.length * SHORT_LINE_WEIGHT, LINE_BATCH_BYTES)
   return async function* () {
     const batches = lineBatches(body, rules)
@@ -107,7 +109,8 @@ function planner(exchange: Exchange, { partition, options }: LinesTarget, rules:
       if (done === true) return
       const records = batch.drafts.map((draft) => ({
         draft,
-        partition: draft.key === undefined ? free : partition,
+        partition: draft.key === undefined && !isPrioritized ? free : partition,
+        priority,
       }))
       // Each batch needs an idempotency key of its own. The spaces prevent collisions with clients' keys, which cannot have any.
       const idempotency = key && { ...key, key: `lines ${hash('sha256', key.key, 'base64url')} ${index}` }

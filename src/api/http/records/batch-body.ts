@@ -35,6 +35,7 @@ const PLAIN_FIELDS = [
   'headers',
   'headersBase64',
   'partition',
+  'priority',
   'timestamp',
 ] as const
 const RECORD_FIELDS = [...PLAIN_FIELDS, 'expectedKeyOffset', 'ifMatch'] as const
@@ -193,6 +194,7 @@ function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceO
   return {
     draft: inFormOfType(draft, pointer),
     partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
+    priority: priorityOf(record['priority'] ?? undefined, pointer),
     expected: expectedOf(record, key, pointer),
   }
 }
@@ -291,6 +293,16 @@ function partitionOf(value: unknown, pointer: string): number | undefined {
     pointer,
     `${JSON.stringify(value).slice(0, 40)} is not a partition number.`,
     'Partitions are numbered from 0.',
+  )
+}
+
+function priorityOf(value: unknown, pointer: string): number | undefined {
+  if (value === undefined || (typeof value === 'number' && Number.isInteger(value) && value >= 0))
+    return value
+  throw invalid(
+    `${pointer}/priority`,
+    `${JSON.stringify(value).slice(0, 40)} is not a priority.`,
+    'The priorities of a topic are numbered from 0, the most urgent.',
   )
 }
 

@@ -9,7 +9,7 @@ import { json, jsonResponse } from '../api/responses.ts'
 import { KEY_POINTER, KeyPointer } from '../lines/key-pointer.ts'
 import { LINES_MAX, storeLines } from '../lines/store-lines.ts'
 import { sendJson } from '../server/response.ts'
-import { acks, APPEND_CODES, replayedHeaders, targetPartition } from './produce.ts'
+import { acks, APPEND_CODES, replayedHeaders, targetPartition, targetPriority } from './produce.ts'
 
 const POINTER_LENGTH_MAX = 256
 /** The idempotency headers that this endpoint does not support. They are rejected, because ignoring them would make a retry look safe. */
@@ -56,6 +56,7 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
             'A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.',
           ),
         partition: targetPartition,
+        priority: targetPriority,
         acks,
       }),
       headers: z.object({
@@ -88,6 +89,7 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
     const { accepted, splitLines, newCount } = await storeLines(exchange, {
       topic: params.topic,
       partition: query.partition,
+      priority: query.priority,
       pointer: query.key === undefined ? undefined : new KeyPointer(query.key),
       options: plainOptionsOf(exchange, headers, query.acks),
     })

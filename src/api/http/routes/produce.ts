@@ -24,7 +24,7 @@ import {
   SCHEDULING_CODES,
   timingOf,
 } from '../api/schedule-schemas.ts'
-import { acksSchema, batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
+import { acksSchema, batchReceiptSchema, PRIORITY_DOC, batchSchema, receiptSchema } from '../api/schemas.ts'
 import { serveIngest } from '../ingest/ingest-request.ts'
 import { parseBatch } from '../records/batch-body.ts'
 import { allWithContext, contextOf, withContext } from '../records/inherited-headers.ts'
@@ -34,6 +34,7 @@ import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, redirection, type TextResponse, type RedirectQuery } from '../server/response.ts'
 
 export const acks = acksSchema.optional()
+export const targetPriority = integerParameter(PRIORITY_DOC, { min: 0, max: 99_999 })
 export const targetPartition = integerParameter(
   'The target partition. By default it is chosen by key, or round-robin.',
   {
@@ -142,6 +143,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
             ),
           keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
           partition: targetPartition,
+          priority: targetPriority,
           ...dueShape,
           acks,
           redirect,
@@ -170,7 +172,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         const context = contextOf(request.incoming)
         const draft = context === undefined ? sent : withContext(sent, context)
         const options = plainOptionsOf(request, headers, query.acks)
-        const placed = { draft, partition: query.partition }
+        const placed = { draft, partition: query.partition, priority: query.priority }
         const found = write.findTopic([placed])
         const topic = found instanceof Promise ? await found : found
         if ((query.delay ?? query.at) !== undefined) {

@@ -87,8 +87,9 @@ export class QueueConsumer implements ModeConsumer {
   }
 
   async ack(ack: WorkerAck): Promise<Acked> {
-    const { delivery, done, failed, released, delayMs, extend } = ack
-    if (delivery !== undefined) return this.#settle({ delivery, done, failed, released, delayMs, extend })
+    const { delivery, done, failed, released, delayMs, holdGroup, extend } = ack
+    if (delivery !== undefined)
+      return this.#settle({ delivery, done, failed, released, delayMs, holdGroup, extend })
     const byDelivery = <Id extends RecordId>(records: readonly Id[] = []) =>
       groupBy(records, (record) => this.#held.deliveryOf(record))
     const [acks, nacks, releases] = [byDelivery(done), byDelivery(failed), byDelivery(released)]
@@ -101,6 +102,7 @@ export class QueueConsumer implements ModeConsumer {
             failed: nacks.get(held),
             released: releases.get(held),
             delayMs,
+            holdGroup,
           }),
     )
     return combined(extend === true ? [...results, this.#extendAll()] : results)

@@ -81,13 +81,14 @@ export interface WorkerAck {
   readonly released?: readonly RecordId[] | undefined
   /** How long the `released` records wait before they are delivered again. */
   readonly delayMs?: number | undefined
+  readonly holdGroup?: boolean | undefined
   readonly extend?: boolean | undefined
 }
 
 export interface Acked {
   readonly lost: readonly RecordId[]
   readonly leaseMs?: number | undefined
-  /** Set in the reply to a lease extension if the group is paused. Queue mode only. */
+  /** Set in the reply to a lease extension if the group is paused or held. Queue mode only. */
   readonly paused?: true | undefined
 }
 

@@ -5,7 +5,12 @@ import {
   SynodError,
   type ErrorFacts,
 } from '../../../base/errors.ts'
-import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
+import {
+  DEFAULT_TOPIC_CONFIG,
+  defaultPriority,
+  hasKeyIndex,
+  isCompacted,
+} from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { KEY_TEXT } from '../../../services/access/keys.ts'
 import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
@@ -37,6 +42,8 @@ export interface AppendOptions {
 export interface PlacedDraft {
   readonly draft: RecordDraft
   readonly partition: number | undefined
+  /** In a topic with `priorities`, this names the partition instead. */
+  readonly priority?: number | undefined
   /** For a conditional write: the state that the record's key must be in. */
   readonly expected?: Omit<KeyCondition, 'key'> | undefined
 }
@@ -78,7 +85,7 @@ export function planAppend(
     return topic.config.schema === null ? plan : withSchemaChecked(caller, plan, records, place)
   } catch (refusal) {
     if (asked.idempotency === undefined || !isChangeableRefusal(refusal)) throw refusal
-    const plain = ({ draft, partition }: PlacedDraft) => ({ draft, partition })
+    const plain = ({ draft, partition, priority }: PlacedDraft) => ({ draft, partition, priority })
     const unconditional = Array.isArray(records) ? records.map(plain) : plain(records)
     return { ...planParts(caller, withoutRecordRules(topic), unconditional, asked), topic, refusal }
   }
@@ -103,8 +110,8 @@ async function withSchemaChecked(
  * reaches the same partitions as the first attempt, and can find that attempt's receipts.
  */
 export function withoutRecordRules(topic: Topic): Topic {
-  const { partitioner } = topic.config
-  return { ...topic, config: { ...DEFAULT_TOPIC_CONFIG, partitioner, maxRecordBytes: Infinity } }
+  const { partitioner, priorities } = topic.config
+  return { ...topic, config: { ...DEFAULT_TOPIC_CONFIG, partitioner, priorities, maxRecordBytes: Infinity } }
 }
 
 function planParts(
@@ -171,15 +178,16 @@ function conditionsOf(topic: Topic, records: readonly PlacedDraft[]): KeyConditi
 }
 
 /**
- * Chooses a partition from the first of: the explicit partition, the record's key, the request's idempotency key or producer id (so that a
- * retry reaches the same partition). Undefined if any partition will do. Errors: 'partition-not-found', 'key-misplaced',
- * 'invalid-parameter'.
+ * Chooses a partition from the first of: the explicit partition, the priority or its default, the record's key, the request's idempotency
+ * key or producer id (so that a retry reaches the same partition). Undefined if any partition will do. Errors: 'partition-not-found',
+ * 'key-misplaced', 'invalid-parameter'.
  */
 export function pinnedPartition(
-  { draft, partition }: PlacedDraft,
+  { draft, partition, priority }: PlacedDraft,
   topic: Topic,
   { idempotency, expectedOffset }: AppendOptions,
 ): number | undefined {
+  if (priority !== undefined) return partitionOfPriority(topic, priority, partition)
   if (partition !== undefined) {
     findPartition(topic, partition)
     const home =
@@ -187,6 +195,7 @@ export function pinnedPartition(
     if (home !== partition) throw wrongPartition(partition, home)
     return partition
   }
+  if (topic.config.priorities !== null) return defaultPriority(topic.config)
   const key = draft.key ?? (idempotency?.kind === 'key' ? idempotency.key : idempotency?.id)
   if (key !== undefined) return partitionOfKey(topic, key)
   if (expectedOffset === undefined || topic.partitions.length === 1) return undefined
@@ -196,8 +205,33 @@ export function pinnedPartition(
   )
 }
 
+function partitionOfPriority(
+  { name, config }: Topic,
+  priority: number,
+  partition: number | undefined,
+): number {
+  const { priorities } = config
+  if (partition !== undefined)
+    throw invalidParameter(
+      'A record has both `priority` and `partition`.',
+      'Leave out `partition`: the priority chooses it.',
+    )
+  if (priorities === null)
+    throw invalidParameter(
+      `A record has priority ${priority}, but topic '${name}' has no priorities.`,
+      'Leave out `priority`, or create a topic with {"config":{"priorities":3}}.',
+    )
+  if (priority < priorities) return priority
+  throw invalidParameter(
+    `A record has priority ${priority}, but topic '${name}' has priorities=${priorities}.`,
+    `Use a priority from 0, the most urgent, to ${priorities - 1}.`,
+  )
+}
+
 export function partitionOfKey(topic: Topic, key: TextOrBytes): number {
-  return hashPartition(topic.config.partitioner, key, topic.partitions.length)
+  return (
+    defaultPriority(topic.config) ?? hashPartition(topic.config.partitioner, key, topic.partitions.length)
+  )
 }
 
 /** Restricts a caller with key grants to its keys, and to their partitions. Errors: 'forbidden', 'unauthenticated'. */

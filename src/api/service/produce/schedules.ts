@@ -77,7 +77,10 @@ export async function scheduleRecord(
     ...timing,
     name,
     owner: keepsOwner ? keyOwner(ownerKeyId) : caller.ports.access.ownerOf(caller.principal),
-    record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
+    record: encodeScheduled({
+      ...placed.draft,
+      partition: placed.priority ?? placed.partition,
+    } as ScheduledRecord),
     requestId,
     fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),
     isRetryOnly: refusal !== undefined,

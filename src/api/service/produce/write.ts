@@ -75,7 +75,7 @@ export class ProduceRequest implements GrowingWrite {
   }
 
   /** Finds the request's topic, or creates it if automatic creation is on and the caller may do so. */
-  findTopic(records: readonly Pick<PlacedDraft, 'partition'>[]): Topic | Promise<Topic> {
+  findTopic(records: readonly Pick<PlacedDraft, 'partition' | 'priority'>[]): Topic | Promise<Topic> {
     return findOrCreateTopic(this.#caller, this.#need.topic, records)
   }
 

@@ -50,7 +50,9 @@ export function addGroup(program: Command, output: Output): void {
     )
     .option('--dry-run', 'show the effect, but change nothing')
   add('pause', 'stop delivering records', (run: GroupRun) => setPaused(run, true))
-  add('resume', 'continue delivering records', (run: GroupRun) => setPaused(run, false))
+  add('resume', 'continue delivering records after a pause or a hold', (run: GroupRun) =>
+    setPaused(run, false),
+  )
   addRecordCommands(add)
   add('redrive', 'copy the dead letters of a group back to its topic', redrive)
     .option('--from <topic>', 'the topic with the dead letters (default: the deadLetterTopic of the group)')

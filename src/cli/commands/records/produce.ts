@@ -21,6 +21,7 @@ export interface ProduceOptions extends ClientOptions, DueOptions {
   readonly key?: string
   readonly keyField?: string
   readonly partition?: number
+  readonly priority?: number
   readonly text?: boolean
   readonly batch: number
   readonly retryFor: number
@@ -42,6 +43,7 @@ export function addProduce(program: Command, output: Output): void {
       .option('--key <key>', 'the key of every record')
       .option('--key-field <name>', 'take the key from this field of each line, which must be a JSON object')
       .option('--partition <number>', 'store everything in this partition', parseWhole)
+      .option('--priority <number>', 'in a topic with priorities: 0 is the most urgent', parseWhole)
       .option('--text', 'store every line as text, even if it is valid JSON')
       .option(
         '--batch <count>',
@@ -124,6 +126,7 @@ export function inputRecordJson(line: string, lineNumber: number, options: Produ
   const key = options.keyField === undefined ? options.key : keyOf(line, options.keyField, lineNumber)
   if (key !== undefined) parts.push(`"key":${JSON.stringify(key)}`)
   if (options.partition !== undefined) parts.push(`"partition":${options.partition}`)
+  if (options.priority !== undefined) parts.push(`"priority":${options.priority}`)
   return `{${parts.join(',')}}`
 }
 

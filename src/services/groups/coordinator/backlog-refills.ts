@@ -10,7 +10,7 @@ const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
 const CONCURRENT_MAX = 8
 const RETRY_MS = { min: 1_000, max: 2_000 }
 
-/** Starts the background task that finds a key's next records in the log. With `order: key`, a queue tracks only a few records per key. */
+/** Starts the background task that finds a key's next records in the log. A queue that limits keys tracks only a few records per key. */
 export function refillBacklogs(leadership: ShardLeadership): void {
   const step = async (group: ConsumerGroup): Promise<void> => {
     const outcomes: PromiseSettledResult<void>[] = []

@@ -68,6 +68,9 @@ function proposeTicks(leadership: ShardLeadership): void {
   const retrying = new Set(machine.groups())
   const someRetryAt = (): number | undefined => {
     for (const group of retrying) {
+      // A hold, or the interval of a slow rate, must not begin again either.
+      const allowedAt = Math.max(group.rateAt, group.holdEndsAt ?? 0)
+      if (allowedAt > machine.now + TICK_GAP_MS_MAX) return allowedAt
       const mayWait = group.open > group.parked
       const retryAt = mayWait ? machine.availability(group, [], machine.now).retryAt : undefined
       if (retryAt !== undefined) return retryAt

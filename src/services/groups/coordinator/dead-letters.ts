@@ -6,7 +6,7 @@ import { hashPartition } from '../../log/port/partitioner.ts'
 import { whyCopyingStopped, type OwnedDeadLetters } from '../port/groups.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
-import { isCompacted } from '../../../base/topic-settings.ts'
+import { defaultPriority, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
@@ -98,7 +98,9 @@ export class DeadLetters {
     signal.throwIfAborted()
     await host.log.append({
       topic: target,
-      partition: hashPartition(target.config.partitioner, record.key ?? key, target.partitions.length),
+      partition:
+        priorityOfCopy(source, partition, target) ??
+        hashPartition(target.config.partitioner, record.key ?? key, target.partitions.length),
       records: [{ ...record, headers }],
       idempotency: { kind: 'key', key, fingerprint: createHash('sha256').update(key).digest() },
       expectedOffset: undefined,
@@ -106,6 +108,12 @@ export class DeadLetters {
     })
     return true
   }
+}
+
+/** A dead letter keeps its priority as far as the target has it. Undefined if the target has no priorities. */
+function priorityOfCopy(source: Topic, partition: number, { config }: Topic): number | undefined {
+  if (source.config.priorities === null || config.priorities === null) return defaultPriority(config)
+  return Math.min(partition, config.priorities - 1)
 }
 
 export type DeadLetterBlocker = 'gone' | 'compacted' | 'typed' | { readonly whyForbidden: string }

@@ -1,6 +1,6 @@
 import { ignoreExpected } from '../../../base/errors.ts'
 import type { Timer } from '../../../base/time/clock.ts'
-import { GROUP_LIMITS, leaseSettingsOf } from '../port/settings.ts'
+import { GROUP_LIMITS, leaseSettingsOf, limitsKeys } from '../port/settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { lowerBound } from '../machine/runs.ts'
@@ -8,14 +8,14 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
 import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
-import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
+import { urgentPartitions, usableLogs, withinReach, withKeys } from './lease-logs.ts'
 import { CALL_SCAN_BYTES, type Lookahead } from './lookahead.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 import { recordTrims, type Removals } from './removals.ts'
 
-/** With `order: key`, how long to wait before trying to lease again after reading the new records' keys from the log has failed. */
+/** If keys are limited, how long to wait before trying to lease again after reading the new records' keys from the log has failed. */
 const UNREADABLE_PAUSE_MS = 250
-/** With `order: key`, how often a fetch searches further records for a key that is not busy, before it yields to other fetches. */
+/** If keys are limited, how often a fetch searches further records for a key that is not busy, before it yields to other fetches. */
 const KEY_SEARCHES_MAX = 8
 /** The fewest records per fetch when a large backlog is split among workers. Smaller deliveries would only mean more log writes. */
 const BACKLOG_SHARE_MIN = 100
@@ -227,7 +227,8 @@ export class FetchQueue {
   async #propose({ request, worker, limit }: LeaseRequest): Promise<Granted | undefined> {
     const leadership = this.#leadership
     const group = this.#group
-    const isKeyed = group.config.order === 'key'
+    if (group.hasPriorities) await this.#findUrgent()
+    const isKeyed = limitsKeys(group.config)
     // Keep scanning for new records. Otherwise retries of failing records could satisfy every fetch, and new ones would never be found.
     this.#lookahead?.readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
@@ -248,7 +249,9 @@ export class FetchQueue {
         request,
         worker,
         limit,
-        partitions: this.#partitions,
+        partitions: group.hasPriorities
+          ? urgentPartitions(leadership, group, logs, this.#partitions)
+          : this.#partitions,
         logs,
       })
       if (!('why' in result)) {
@@ -259,9 +262,15 @@ export class FetchQueue {
       }
       // Try again if the lease only found records that must wait for an earlier one with their key. Later records may have other keys.
       const hasSkipped = isKeyed && this.#positionSum() > before
-      if (hasSkipped) await this.lookAhead()
+      if (hasSkipped) await (group.hasPriorities ? this.#findUrgent() : this.lookAhead())
       if (!hasSkipped || search === KEY_SEARCHES_MAX || this.availability().records === 0) return undefined
     }
+  }
+
+  /** Learns of all records that have their receipt. While there is a backlog nothing watches the logs, so an urgent one would be missed. */
+  async #findUrgent(): Promise<void> {
+    await this.ranges.refresh()
+    await this.#lookahead?.look(this.#group, CALL_SCAN_BYTES, () => false)
   }
 
   #positionSum(): number {

@@ -1,7 +1,8 @@
 import { groupConfigDiffers, hasCode, overloaded, SynodError } from '../../../base/errors.ts'
 import type { Settled } from '../port/groups.ts'
-import { groupDifferences, leaseSettingsOf } from '../port/settings.ts'
+import { groupDifferences, leaseSettingsOf, limitsKeys } from '../port/settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
+import { heldForMs } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import {
   RETRY,
@@ -69,7 +70,8 @@ export class Fetches {
       lost,
       leaseMs: expiresAt && expiresAt - at,
       ...(command.extend === true && { terms: leaseSettingsOf(group.config) }),
-      ...(command.extend === true && group.paused && { paused: true }),
+      ...(command.extend === true &&
+        (group.paused || heldForMs(group, at) !== undefined) && { paused: true }),
     }
   }
 
@@ -114,7 +116,7 @@ export class Fetches {
     const { machine, time } = this.#leadership
     return (
       group.mode === 'ordered' ||
-      group.config.order === 'key' ||
+      limitsKeys(group.config) ||
       group.running >= (group.config.maxConcurrency ?? Infinity) ||
       group.partitions.some(({ index }) => !machine.hasSpace(group, index)) ||
       (machine.delivery(group, delivery)?.expiresAt ?? 0) < time.atMs() + LEASE_LEFT_MS_MIN

@@ -1,7 +1,7 @@
 // Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
 import { crc32 } from 'node:zlib'
 import { ignoreExpected } from '../../../base/errors.ts'
-import { GROUP_LIMITS } from '../port/settings.ts'
+import { GROUP_LIMITS, limitsKeys } from '../port/settings.ts'
 import type { CommittedBatch } from '../../log/port/record.ts'
 import { matcherOf } from '../../log/port/selection.ts'
 import type { LogRange } from '../machine/commands.ts'
@@ -46,7 +46,7 @@ export function usableLogs(
   if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
     logs = logs.toSorted((a, b) => isFull(a) - isFull(b))
   logs = logs.slice(0, countMax)
-  if (group.mode === 'ordered' || group.config.order === 'key') return logs
+  if (group.mode === 'ordered' || limitsKeys(group.config)) return logs
   let missing = demand.records
   const last = logs.findIndex((log) => (missing -= unreadCount(group, log)) <= 0)
   return last < 0 ? logs : logs.slice(0, last + 1)
@@ -86,6 +86,25 @@ export async function withKeys(
     if (hashes.length > 0) keyed.push({ ...log, keys: { from, hashes } })
   }
   return keyed
+}
+
+/**
+ * The partitions that a lease of a queue with priorities may use. They end with the first one that has more new records than `logs`
+ * lists, because the listed ones may all have to wait for their keys, and the next one is then still more urgent than the rest.
+ */
+export function urgentPartitions(
+  { machine, host }: ShardLeadership,
+  group: ConsumerGroup,
+  logs: readonly LogRange[],
+  only: readonly number[] | undefined,
+): readonly number[] | undefined {
+  const ranges = host.ends.of(group.topicId)
+  const last = logs.find(({ partition, end, sparse, keys }) => {
+    const listedEnd = sparse === undefined && keys !== undefined ? keys.from + keys.hashes.length : end
+    return listedEnd < (ranges.of(partition)?.end ?? end) && machine.hasSpace(group, partition)
+  })
+  if (last === undefined) return only
+  return (only ?? [...group.partitions.keys()]).filter((partition) => partition <= last.partition)
 }
 
 /** Shortens a log's list of leasable offsets to what the pending leases can take, given their limits on records and offset ranges. */

@@ -6,7 +6,7 @@ import { isWithMember, positionIn } from '../machine/policy.ts'
 import { lowerBound } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import type { RecordsAhead } from '../machine/views.ts'
-import { GROUP_LIMITS } from '../port/settings.ts'
+import { GROUP_LIMITS, limitsKeys } from '../port/settings.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 import { skipGaps } from './lost-records.ts'
@@ -28,10 +28,12 @@ interface Window extends RecordsAhead {
   /** With `compaction`, identifies the last seek and compaction before this read-ahead began. A later one invalidates its offsets. */
   readonly seekFence: number
   readonly compaction: Compaction | undefined
+  /** Whether it collects `hashes`. A change of `concurrencyPerKey` can begin or end that. */
+  readonly hasKeys: boolean
   from: number
   to: number
   offsets: readonly number[]
-  /** With `order: key`, the key hash of each record in `offsets`. */
+  /** If the group limits keys, the key hash of each record in `offsets`. */
   hashes: readonly (number | null)[]
   /** Resolves with the bytes that the read has looked at. */
   reading: Promise<number> | undefined
@@ -85,7 +87,7 @@ export class Lookahead {
         // The record that awaited a retry has been removed from the log. Lease nothing from this partition until a `skip` command moves the
         // position past it, because that command decides whether the record counts as lost.
         if ((attempts > 0 || retryAt !== undefined) && offsets[0] !== from) return { ...log, end: from }
-        const keys = group.config.order === 'key' ? { from, hashes } : undefined
+        const keys = window.hasKeys ? { from, hashes } : undefined
         return { ...log, end: to, sparse: { from, offsets }, keys }
       })
   }
@@ -188,7 +190,7 @@ export class Lookahead {
         index++
       ) {
         offsets.push(batch.offsetOf(index))
-        if (group.config.order === 'key') hashes.push(keyHashes(batch)[index]!)
+        if (window.hasKeys) hashes.push(keyHashes(batch)[index]!)
       }
     }
     window.to = offsets[recordsMax] ?? read.nextOffset
@@ -233,16 +235,18 @@ export class Lookahead {
     if (group.selection === undefined && position >= ranges.gapsBelow(log.partition))
       return void this.#windows.delete(partition)
     const { seekFence } = partition
+    const hasKeys = limitsKeys(group.config)
     let window = this.#windows.get(partition)
     if (
       window?.seekFence !== seekFence ||
       window.compaction !== compaction ||
+      window.hasKeys !== hasKeys ||
       position < window.from ||
       position > window.to
     )
       this.#windows.set(
         partition,
-        (window = { ...EMPTY, seekFence, compaction, from: position, to: position }),
+        (window = { ...EMPTY, seekFence, compaction, hasKeys, from: position, to: position }),
       )
     const passed = lowerBound(window.offsets, position)
     window.from = position

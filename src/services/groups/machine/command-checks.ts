@@ -78,7 +78,9 @@ const deadLetterOwner = optional(
     issuedAtMs: optional(Number.isFinite),
   }),
 )
-const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
+/** A backup stores the hash of a key in four bytes. */
+const keyHash = integer(0, 2 ** 32 - 1)
+const keys = object({ from: natural, hashes: list((hash) => hash === null || keyHash(hash)) })
 const sparse = object({ from: natural, offsets: list(offset) })
 const run: Check = (value) =>
   Array.isArray(value) &&
@@ -123,6 +125,7 @@ export const COMMAND_SHAPES: {
     config: object({}),
     deadLetterOwner,
     partitions: partitionCount,
+    hasPriorities: flag,
     starts: list(object(POSITION)),
     restored: optional(object({ paused: oneOf(true, false), progress: optional(text(Infinity)) })),
   },
@@ -165,6 +168,7 @@ export const COMMAND_SHAPES: {
     release: optional(runs(NAMED_RECORDS_MAX)),
     rest: optional(object({ ...FAILURE, as: oneOf('done', 'failed', 'released', 'abandoned') })),
     delayMs: duration,
+    holdGroup: flag,
     extend: flag,
     unlessRepeated: flag,
     gaps: optional(list(run)),

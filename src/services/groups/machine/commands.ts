@@ -30,7 +30,7 @@ export interface LogRange {
   readonly end: number
   /** If the log may have gaps: the offsets of all records of the group from `from` up to `end`, ascending. */
   readonly sparse?: { readonly from: number; readonly offsets: readonly number[] } | undefined
-  /** For `order: key`: an integer hash of the key, or null without one, for each record from offset `from` on. */
+  /** If the group limits keys: an integer hash of the key, or null without one, for each record from offset `from` on. */
   readonly keys?: { readonly from: number; readonly hashes: readonly (number | null)[] } | undefined
 }
 
@@ -57,6 +57,8 @@ export interface CreateCommand extends DeadLetterOwnership {
   readonly selection?: Selection | undefined
   readonly config: Partial<GroupConfig>
   readonly partitions: number
+  /** Whether the topic has `priorities`, which never changes. */
+  readonly hasPriorities?: boolean | undefined
   /** The initial positions. Partitions that are not listed start at offset 0. */
   readonly starts: readonly GroupPosition[]
   /** Set if the group is restored from a backup: whether it was paused, and its encoded unfinished records. */
@@ -86,7 +88,8 @@ export interface LeaseCommand extends ToGroup<'lease'> {
 }
 
 /** Reports the outcome of a delivery's records. If one is listed twice, `nack` wins over `release`, and `release` over `ack`. */
-export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
+export interface SettleCommand
+  extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs' | 'holdGroup'> {
   readonly delivery: number
   /** The records that the client received, from its token. Acks, nacks and releases of any other record are reported as lost. */
   readonly runs: readonly RecordRun[]

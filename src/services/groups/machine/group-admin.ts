@@ -12,6 +12,7 @@ import type {
 import { decodeProgress, restoreProgress } from './progress.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo } from './queries.ts'
+import { rateAtWith } from './queue-leases.ts'
 import type { QueueRecords } from './queue-records.ts'
 import { openOffsetsIn } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
@@ -64,6 +65,7 @@ export class ConsumerGroupAdmin {
       selection: command.selection,
       config,
       createRequest: request,
+      hasPriorities: (mode === 'queue' && command.hasPriorities) || undefined,
       usedAtMs: state.wallMs,
     })
     // A copy does not say how long its group was in use, so a restored group never counts as short-lived.
@@ -180,7 +182,11 @@ export class ConsumerGroupAdmin {
 
     if (config.leaseMs < group.config.leaseMs && group.members.size > 0)
       group.longLeaseEndsAt = Math.max(group.longLeaseEndsAt, state.now + group.config.leaseMs)
+    const hasNewKeyLimit = config.concurrencyPerKey !== group.config.concurrencyPerKey
+    group.rateAt = rateAtWith(group, config)
     group.config = config
+    if (hasNewKeyLimit) state.applyKeyLimit(group)
+    if (command.paused === false) group.holdEndsAt = undefined
     setDeadLetterOwner(group, command)
     group.paused = paused
     group.revision++
@@ -189,7 +195,7 @@ export class ConsumerGroupAdmin {
     state.reassigned.add(group)
     for (const { partition: index, nextOffset } of seek) {
       const partition = group.partitions[index]!
-      if (config.order === 'key' && nextOffset === partition.next) this.#modes.queue.skipUntried(partition)
+      if (group.mode === 'queue' && nextOffset === partition.next) this.#modes.queue.skipUntried(partition)
       this.#modes[group.mode].seek(partition, nextOffset)
     }
     return undefined

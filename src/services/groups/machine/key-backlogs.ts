@@ -19,8 +19,8 @@ export class KeyBacklogs {
     this.#state = state
   }
 
-  isBusy({ records, backlogs }: GroupPartition, key: number): boolean {
-    return records?.isKeyBusy(key) === true || backlogs?.has(key) === true
+  isBusy({ group, records, backlogs }: GroupPartition, key: number): boolean {
+    return (records?.isKeyBusy(key) ?? group.keyLimit.isReached(key)) || backlogs?.has(key) === true
   }
 
   /** Puts a new record behind the earlier ones of its key. */
@@ -35,7 +35,7 @@ export class KeyBacklogs {
       backlog.count++
       backlog.last = offset
       state.save(backlog)
-    } else if (mayAdd && records!.waitingCountOf(key) >= this.#waitingMax(group))
+    } else if (mayAdd && (records?.waitingCountOf(key) ?? 0) >= this.#waitingMax(group, index))
       state.addBacklog({
         kind: 'backlog',
         group,
@@ -53,8 +53,8 @@ export class KeyBacklogs {
   /** How many records to load from a key's backlog. It is 0 until half of the key's tracked records are gone, to keep loads rare. */
   wantedCount({ group, partition, key }: Backlog): number {
     const { records, seekTo } = group.partitions[partition]!
-    if (seekTo !== undefined || this.#state.headroom(group) === 0) return 0
-    const waitingMax = this.#waitingMax(group)
+    if (seekTo !== undefined || this.#state.headroom(group, partition) === 0) return 0
+    const waitingMax = this.#waitingMax(group, partition)
     if (records?.isKeyBusy(key) !== true) return Math.max(1, waitingMax)
     const waiting = records.waitingCountOf(key)
     return waiting < waitingMax / 2 ? waitingMax - waiting : 0
@@ -110,7 +110,9 @@ export class KeyBacklogs {
     state.removeBacklog(backlog)
   }
 
-  #waitingMax(group: ConsumerGroup): number {
-    return Math.min(WAITING_PER_KEY_MAX, Math.floor(this.#state.headroom(group) * HEADROOM_SHARE))
+  #waitingMax(group: ConsumerGroup, partition: number): number {
+    const share = Math.floor(this.#state.headroom(group, partition) * HEADROOM_SHARE)
+    // An urgent record must be open when its key becomes free. Otherwise a less urgent one would start during the refill.
+    return Math.min(WAITING_PER_KEY_MAX, Math.max(share, group.hasPriorities ? 1 : 0))
   }
 }

@@ -94,6 +94,17 @@ export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRa
   return logs.toSorted((a, b) => distance(a) - distance(b))
 }
 
+/** How far the records of a partition may fill `maxOpen`. Each priority leaves places to the more urgent ones, about a tenth in all. */
+export function openMaxOf({ config, hasPriorities, partitions }: ConsumerGroup, partition: number): number {
+  if (!hasPriorities || partition === 0) return config.maxOpen
+  return Math.max(1, config.maxOpen - partition * Math.ceil(config.maxOpen / 10 / (partitions.length - 1)))
+}
+
+/** The time that is left of a hold by `holdGroup`, or undefined if there is none. */
+export function heldForMs({ holdEndsAt = 0 }: ConsumerGroup, at: number): number | undefined {
+  return holdEndsAt > at ? holdEndsAt - at : undefined
+}
+
 /** The offset from which the group reads new records: its position or the log start, whichever is higher. Works for new partitions too. */
 export function positionIn(group: ConsumerGroup, { partition, start }: LogRange): number {
   return Math.max(start, group.partitions[partition]?.next ?? 0)

@@ -169,8 +169,9 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
 
 /** Loads a backup's unfinished records into a new group, except those at or past the group's position, which it will read as new. */
 export function restoreProgress(state: ShardState, group: ConsumerGroup, progress: Progress): void {
-  const { mode, config, partitions } = group
-  const isByKey = mode === 'queue' && config.order === 'key'
+  const { mode, partitions } = group
+  // Any queue can have keys and backlogs, because they outlast the removal of `concurrencyPerKey`.
+  const isByKey = mode === 'queue'
   const failuresOf = ({ attempts, expiries, reason }: Failures) => ({
     attempts,
     expiries,

@@ -1,5 +1,5 @@
 // Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
-import { leaseSettingsOf } from '../port/settings.ts'
+import { leaseSettingsOf, limitsKeys } from '../port/settings.ts'
 import type { GroupInfo, GroupStatus, GroupMemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
@@ -19,7 +19,7 @@ export function groupInfo({
   const positions = partitions.map((partition) => ({
     partition: partition.index,
     nextOffset: partition.seekTo ?? partition.next,
-    ...(config.order === 'key' && { heldByKey: heldByKey(partition) }),
+    ...((limitsKeys(config) || partition.backlogs !== undefined) && { heldByKey: heldByKey(partition) }),
   }))
   return { name, id, mode, ...(selection && { selection }), config, paused, revision, positions }
 }
@@ -129,7 +129,7 @@ export function largestBacklog(group: ConsumerGroup): GroupStatus['blockedBy'] {
   for (const { records } of group.partitions) {
     if (records === undefined) continue
     counts.running += records.counts.running
-    counts.delayed += records.ready.size
+    counts.delayed += records.counts.delayed - records.heldByKey
     counts.key += records.heldByKey
   }
   return (['parked', 'key', 'delayed', 'running'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))

@@ -1,8 +1,8 @@
-import { GROUP_LIMITS } from '../port/settings.ts'
+import { GROUP_LIMITS, limitsKeys, type GroupConfig } from '../port/settings.ts'
 import type { LeaseCommand, LogRange } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
-import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
+import { available, heldForMs, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
 import { appendToRuns, lowerBound, type GrowingRun } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
@@ -12,7 +12,10 @@ import type { Availability } from './views.ts'
 const FULL_SHARD_POLL_MS = 1_000
 /** The rate limiter lets a group catch up on this much unused time, because workers do not fetch at exact moments. */
 const RATE_SLACK_MS = 100
-/** A tolerance for the rate limiter, so that floating-point error does not reject an attempt that is due exactly now. */
+/**
+ * A tolerance for the rate limiter, so that floating-point error does not reject an attempt that is due exactly now. It is a share of
+ * the interval between attempts, or of a millisecond if that is shorter.
+ */
 const ROUNDING = 0.01
 
 /** A delivery under construction, while the lease is still choosing its records. */
@@ -22,6 +25,7 @@ interface Draft {
   remaining: number
   count: number
   isIsolated: boolean
+  hasNew: boolean
 }
 
 /** Chooses the records that a worker of a queue gets: retries that are due, and new records. */
@@ -62,7 +66,8 @@ export class QueueLeases {
     const count = due + Math.min(fresh, this.#state.headroom(group) || 1)
     const allowed = allowedCount(group, at)
     if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
-    if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
+    const allowedAt = Math.max(group.rateAt, group.holdEndsAt ?? 0)
+    if (count > 0) return unavailable('limited', allowedAt > at ? Math.ceil(allowedAt) : Infinity)
     if (unread === 0) return unavailable('no-records', retryAt)
     const isShardFull = this.#state.isLimitedByShard(group)
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
@@ -75,13 +80,17 @@ export class QueueLeases {
     const state = this.#state
     const { now } = state
     const wanted = Math.min(limit, allowedCount(group, now))
-    const draft: Draft = { id: state.serial + 1, runs: [], remaining: wanted, count: 0, isIsolated: false }
-    if (!group.isNewFirst) this.#addRetries(draft, group, partitions)
-    const retryCount = draft.count
-    for (const log of inTurn(group, logs)) this.#addNew(draft, group.partitions[log.partition]!, log)
-    const hasNew = draft.count > retryCount
-    if (group.isNewFirst) this.#addRetries(draft, group, partitions)
-    const { runs, count, isIsolated } = draft
+    const draft: Draft = {
+      id: state.serial + 1,
+      runs: [],
+      remaining: wanted,
+      count: 0,
+      isIsolated: false,
+      hasNew: false,
+    }
+    if (group.hasPriorities) this.#fillByPriority(draft, group, logs, partitions)
+    else this.#fill(draft, group, logs, partitions)
+    const { runs, count, isIsolated, hasNew } = draft
     if (count === 0) return undefined
     // If retries filled this lease, start the next with new records. Otherwise failing records could occupy all workers.
     const isNewFirst = !hasNew && draft.remaining === 0
@@ -90,6 +99,39 @@ export class QueueLeases {
     if (group.config.ratePerSecond !== null)
       group.rateAt = rateStartAt(group, now) + count * intervalMs(group)
     return state.newDelivery(group, { id: ++state.serial, request, runs, isIsolated, worker })
+  }
+
+  #fill(
+    draft: Draft,
+    group: ConsumerGroup,
+    logs: readonly LogRange[],
+    only: readonly number[] | undefined,
+  ): void {
+    if (!group.isNewFirst) this.#addRetries(draft, group, only)
+    const before = draft.count
+    for (const log of inTurn(group, logs)) this.#addNew(draft, group.partitions[log.partition]!, log)
+    draft.hasNew ||= draft.count > before
+    if (group.isNewFirst) this.#addRetries(draft, group, only)
+  }
+
+  #fillByPriority(
+    draft: Draft,
+    group: ConsumerGroup,
+    logs: readonly LogRange[],
+    only: readonly number[] | undefined,
+  ): void {
+    for (const partition of group.partitions) {
+      const { index } = partition
+      if (only?.includes(index) === false) continue
+      this.#fill(
+        draft,
+        group,
+        logs.filter((log) => log.partition === index),
+        [index],
+      )
+      // A retry that is still due needs a lease of its own, and less urgent records must not start before it.
+      if (draft.remaining === 0 || firstDueAt(partition) <= this.#state.now) return
+    }
   }
 
   #addRetries(draft: Draft, group: ConsumerGroup, only: readonly number[] | undefined): void {
@@ -123,7 +165,7 @@ export class QueueLeases {
     for (let headroom = 0; offset < end && draft.remaining > 0; headroom--) {
       if (headroom <= 0) headroom = state.headroomForNew(group, partition)
       if (headroom <= 0) break
-      const key = group.config.order === 'key' ? keys?.hashes[index] : null
+      const key = limitsKeys(group.config) ? keys?.hashes[index] : null
       if (key === undefined) break
       if (key !== null && this.#backlogs.isBusy(partition, key))
         this.#backlogs.enqueue(partition, offset, key)
@@ -146,18 +188,27 @@ function partitionsAmong({ partitions }: ConsumerGroup, only: readonly number[] 
   return only?.flatMap((index) => partitions[index] ?? []) ?? partitions
 }
 
-/** How many more records `maxConcurrency` and `ratePerSecond` allow. */
+/** How many more records `maxConcurrency`, `ratePerSecond` and a hold allow. */
 function allowedCount(group: ConsumerGroup, at: number): number {
+  if (heldForMs(group, at) !== undefined) return 0
   const { maxConcurrency, ratePerSecond } = group.config
   const free = maxConcurrency === null ? Infinity : maxConcurrency - group.running
   const due =
     ratePerSecond === null
       ? Infinity
-      : Math.floor((at - rateStartAt(group, at)) / intervalMs(group) + ROUNDING) + 1
+      : Math.floor(
+          (at - rateStartAt(group, at)) / intervalMs(group) + ROUNDING / Math.max(1, intervalMs(group)),
+        ) + 1
   return Math.max(0, Math.min(free, due))
 }
 
-function intervalMs({ config }: ConsumerGroup): number {
+/** When the next attempt may begin under new settings: one new interval after the last attempt, however long the old interval was. */
+export function rateAtWith(group: ConsumerGroup, config: GroupConfig): number {
+  if (group.rateAt === 0 || config.ratePerSecond === null) return 0
+  return group.rateAt + (intervalMs({ config }) - intervalMs(group))
+}
+
+function intervalMs({ config }: Pick<ConsumerGroup, 'config'>): number {
   return 1_000 / config.ratePerSecond!
 }
 

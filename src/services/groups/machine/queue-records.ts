@@ -42,6 +42,8 @@ export class QueueRecords {
       const record = find(group, id)
       const isHeld = isLeasedTo(record, command.delivery)
       if (isHeld && outcome !== undefined) returnedCount++
+      // Only a release that takes effect holds the group, so a repeated one neither prolongs a hold nor undoes a resume.
+      if (isHeld && command.holdGroup === true && outcome?.as === 'released') this.#hold(group, outcome)
       // Did the worker settle this record earlier? A live delivery loses records only that way, or to an operator (`taken`).
       const wasNamedBefore =
         delivery === undefined
@@ -258,6 +260,11 @@ export class QueueRecords {
     this.#state.save(partition)
   }
 
+  #hold(group: ConsumerGroup, { delayMs = 0 }: RecordOutcome): void {
+    group.holdEndsAt = Math.max(group.holdEndsAt ?? 0, this.#state.now + delayMs)
+    this.#state.save(group)
+  }
+
   /** Undoes the expiry of a record that no other delivery has had since. */
   #revive(group: ConsumerGroup, delivery: number, id: RecordId): boolean {
     const partition = group.partitions[id.partition]
@@ -266,8 +273,8 @@ export class QueueRecords {
     // A lease that ended at `timeoutMs` counts as a nack, not as an expiry, so it cannot be revived.
     if (record.state === 'running' || record.expiries === 0 || isSought(group, id)) return false
     if (group.running >= (group.config.maxConcurrency ?? Infinity)) return false
-    // Keep the key's order: refuse if another record of the key is leased, or if parking has let later ones overtake this one.
-    if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
+    // Refuse if the key is at its limit, or if parking has let later records of the key overtake this one.
+    if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyFull(record.key)))
       return false
     this.#state.setRecord(partition, id.offset, {
       ...record,

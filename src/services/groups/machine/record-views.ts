@@ -52,7 +52,7 @@ function viewOf(
       leasedAtMs: wallOf(leasedAt, moment),
     }
   }
-  const isHeldByKey = records!.ready.get(offset) === undefined
+  const isHeldByKey = records!.isHeldByKey(offset)
   return {
     partition,
     offset,

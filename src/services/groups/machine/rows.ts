@@ -45,7 +45,8 @@ export const ROW_FIELDS = {
   shard: ['now', 'serial', 'level'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
     'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt',
-    'selection', 'failedInARow', 'isLosing', 'deadLetterOwner', 'kafkaSinceMs', 'kafkaCreator'] satisfies (keyof ConsumerGroup)[],
+    'selection', 'failedInARow', 'isLosing', 'deadLetterOwner', 'kafkaSinceMs', 'kafkaCreator', 'hasPriorities',
+    'holdEndsAt'] satisfies (keyof ConsumerGroup)[],
   member: ['id', 'name', 'instance', 'former', 'isDraining', 'kafka'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence', 'isUnset', 'metadata',
@@ -216,7 +217,7 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       // An earlier version may have stored fewer fields and settings.
       const fields = unpack<ConsumerGroup>(values, ROW_FIELDS.group.slice(0, values.length))
       const config = groupSettings.merge(defaultGroupConfig(fields.mode), fields.config)
-      return state.addGroup(Object.assign(newGroup(fields), fields, { config }))
+      return state.addGroup(Object.assign(newGroup({ ...fields, config }), fields, { config }))
     }
     case PREFIX.member:
       return state.addMember({

@@ -315,6 +315,12 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
 
   #settle(group: ConsumerGroup, command: SettleCommand): ResultOf<'settle'> {
     const { state, deliveries } = this.#parts
+    if (command.holdGroup === true && group.mode !== 'queue')
+      return {
+        error: 'invalid-field',
+        detail: `holdGroup is set, but group '${group.name}' is not a queue.`,
+        hint: 'Leave it out. In an ordered group, a released record already holds up its partition.',
+      }
     if (command.unlessRepeated === true) {
       // This command must be ignored if the delivery's fetch was retried. For an expired delivery that is unknown, so ignore it too.
       const delivery = state.deliveryOf(group, command.delivery)

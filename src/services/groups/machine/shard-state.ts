@@ -3,8 +3,9 @@ import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RecordRun } from './commands.ts'
 import { KafkaState } from './kafka/state.ts'
+import { KeyLimit } from './key-limit.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
-import { leaseEndAt } from './policy.ts'
+import { leaseEndAt, openMaxOf } from './policy.ts'
 import type { RecordOutcome } from './runs.ts'
 import {
   newPartition,
@@ -218,7 +219,7 @@ export class ShardState {
   /** Stores the state of an unfinished record, or removes it if `record` is undefined, and updates the totals. */
   setRecord(partition: GroupPartition, offset: number, record: OpenRecord | undefined): void {
     const { group } = partition
-    const records = (partition.records ??= new OpenRecords())
+    const records = (partition.records ??= new OpenRecords(group.keyLimit))
     const old = records.set(offset, record)
     if (record === undefined && records.byOffset.size === 0) partition.records = undefined
 
@@ -237,6 +238,17 @@ export class ShardState {
     return chosen.length
   }
 
+  /** Sorts the open records again, after `concurrencyPerKey` has changed. */
+  applyKeyLimit(group: ConsumerGroup): void {
+    group.keyLimit = new KeyLimit(group.config, group.hasPriorities === true)
+    for (const partition of group.partitions) {
+      const { records } = partition
+      if (records === undefined) continue
+      partition.records = new OpenRecords(group.keyLimit)
+      for (const [offset, record] of records.byOffset) partition.records.set(offset, record)
+    }
+  }
+
   #clearRecords(partition: GroupPartition): void {
     const { group, records } = partition
     if (records === undefined) return
@@ -248,9 +260,9 @@ export class ShardState {
     partition.records = undefined
   }
 
-  /** How many more unfinished records the group may have, under both its `maxOpen` and the shard's limit. */
-  headroom({ open, config }: ConsumerGroup): number {
-    return Math.max(0, Math.min(config.maxOpen - open, this.shareOf(open)))
+  /** How many more unfinished records the group may have, under both its `maxOpen` and the shard's limit. `partition` matters only with priorities. */
+  headroom(group: ConsumerGroup, partition = 0): number {
+    return Math.max(0, Math.min(openMaxOf(group, partition) - group.open, this.shareOf(group.open)))
   }
 
   /** How many more unfinished records the shard's limit allows a group that already has `open` of them. */
@@ -271,6 +283,12 @@ export class ShardState {
    */
   headroomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
     const { config, partitions, backlogCount } = group
+    if (group.hasPriorities && partition !== undefined) {
+      // The backlogs of less urgent records reserve nothing here.
+      let places = this.headroom(group, partition.index)
+      for (let index = 0; index <= partition.index; index++) places -= partitions[index]!.backlogs?.size ?? 0
+      return Math.max(0, places)
+    }
     const headroom = this.headroom(group) - backlogCount
     const ownHeadroom =
       Math.ceil(config.maxOpen / partitions.length) - (partition?.records?.byOffset.size ?? 0)
@@ -313,10 +331,10 @@ export class ShardState {
     this.save(group)
   }
 
-  /** Advances the round robin, so that the group's next lease starts with the partition after this one. */
+  /** Advances the round robin, so that the group's next lease starts with the partition after this one. With priorities, it stays at 0. */
   passTurn({ group, index }: GroupPartition): void {
     const turn = (index + 1) % group.partitions.length
-    if (turn === group.turn) return
+    if (turn === group.turn || group.hasPriorities) return
     group.turn = turn
     this.save(group)
   }

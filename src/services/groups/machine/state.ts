@@ -6,6 +6,7 @@ import type { Assignor } from '../port/kafka-consumers.ts'
 import type { Selection } from '../../log/port/selection.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { Results, RecordRun } from './commands.ts'
+import { KeyLimit } from './key-limit.ts'
 import type { OpenRecords } from './open-records.ts'
 import type { FenceCause, GroupCounters } from './views.ts'
 
@@ -29,6 +30,8 @@ export interface ConsumerGroup {
   /** Only the coordinator evaluates the selection. The machine learns from commands which offsets match. */
   readonly selection: Selection | undefined
   readonly createRequest: string
+  /** Set for a queue whose topic has `priorities`. Its leases prefer lower partitions. */
+  readonly hasPriorities?: true | undefined
   config: GroupConfig
   paused: boolean
   revision: number
@@ -46,6 +49,8 @@ export interface ConsumerGroup {
   isNewFirst: boolean
   /** With `ratePerSecond`: when the next attempt may begin. */
   rateAt: number
+  /** A worker has released a record with `holdGroup`, so no attempt begins before this time. */
+  holdEndsAt: number | undefined
   /** The failures since the last success. Expiries are left out, because they do not show that a worker exists. */
   failedInARow: number
   /** Retention has deleted unfinished records since the last success. */
@@ -66,6 +71,7 @@ export interface ConsumerGroup {
   running: number
   parked: number
   backlogCount: number
+  keyLimit: KeyLimit
   isDeleted: boolean
   readonly counters: GroupCounters
 }
@@ -196,7 +202,15 @@ export type Entity = ConsumerGroup | GroupPartition | StoredMember | Delivery | 
 export function newGroup(
   fields: Pick<
     ConsumerGroup,
-    'id' | 'topicId' | 'name' | 'mode' | 'selection' | 'createRequest' | 'config' | 'usedAtMs'
+    | 'id'
+    | 'topicId'
+    | 'name'
+    | 'mode'
+    | 'selection'
+    | 'createRequest'
+    | 'config'
+    | 'usedAtMs'
+    | 'hasPriorities'
   >,
 ): ConsumerGroup {
   return {
@@ -207,6 +221,7 @@ export function newGroup(
     mode: fields.mode,
     selection: fields.selection,
     createRequest: fields.createRequest,
+    hasPriorities: fields.hasPriorities,
     config: fields.config,
     paused: false,
     revision: 1,
@@ -218,6 +233,7 @@ export function newGroup(
     longLeaseEndsAt: 0,
     isNewFirst: false,
     rateAt: 0,
+    holdEndsAt: undefined,
     failedInARow: 0,
     isLosing: false,
     deadLetterOwner: undefined,
@@ -230,6 +246,7 @@ export function newGroup(
     running: 0,
     parked: 0,
     backlogCount: 0,
+    keyLimit: new KeyLimit(fields.config, fields.hasPriorities === true),
     isDeleted: false,
     counters: { done: 0, failed: 0, silent: 0, released: 0, skipped: 0, moves: 0 },
   }

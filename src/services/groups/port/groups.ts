@@ -266,6 +266,8 @@ export interface Settlement {
   readonly released?: readonly RecordId[] | undefined
   /** How long the `released` records wait. Default: 0. */
   readonly delayMs?: number | undefined
+  /** Queues only: no record of the group starts until the records that this call releases are due. */
+  readonly holdGroup?: boolean | undefined
   /** The outcome of all records not listed here or in an earlier call. `abandoned` counts like an expired lease. */
   readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
   /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
@@ -287,7 +289,7 @@ export interface Settled {
   readonly leaseMs: number | undefined
   /** The group's settings, if an extension was requested. */
   readonly terms?: LeaseSettings | undefined
-  /** Set if an extension was requested, and the group is paused. */
+  /** Set if an extension was requested, and the group is paused or held. */
   readonly paused?: true | undefined
 }
 

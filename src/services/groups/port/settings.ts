@@ -67,13 +67,23 @@ export const GROUP_SETTINGS = {
     nullMeans: 'no limit',
     doc: 'The most records of a queue that all workers together hold at a time.',
   },
-  ratePerSecond: {
+  concurrencyPerKey: {
     kind: 'number',
     default: null,
     min: 1,
+    max: 100_000,
+    nullMeans: 'no limit',
+    doc: 'The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`.',
+  },
+  ratePerSecond: {
+    kind: 'number',
+    default: null,
+    hasFractions: true,
+    // This is a little less than one a day.
+    min: 0.000_01,
     max: 1_000_000,
     nullMeans: 'no limit',
-    doc: 'The most attempts per second that all workers of a queue together begin.',
+    doc: 'The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute.',
   },
   order: {
     kind: 'word',
@@ -107,6 +117,11 @@ export function leaseSettingsOf({ leaseMs, timeoutMs }: LeaseSettings): LeaseSet
   return { leaseMs, timeoutMs }
 }
 
+/** Whether a queue must know the key of each record before it leases it. */
+export function limitsKeys({ order, concurrencyPerKey }: GroupConfig): boolean {
+  return order === 'key' || concurrencyPerKey !== null
+}
+
 export const groupSettings = new Settings<GroupConfig, GroupSetting>('group', GROUP_SETTINGS)
 
 export function defaultGroupConfig(mode: GroupMode): GroupConfig {
@@ -129,7 +144,9 @@ export function groupConfigProblem(
       detail: 'order is "key", but the group is not a queue.',
       hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
     }
-  const field = (['maxConcurrency', 'ratePerSecond'] as const).find((name) => config[name] !== null)
+  const field = (['maxConcurrency', 'concurrencyPerKey', 'ratePerSecond'] as const).find(
+    (name) => config[name] !== null,
+  )
   return (
     field && {
       field,

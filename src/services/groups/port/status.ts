@@ -25,7 +25,7 @@ export interface GroupInfo {
   readonly paused: boolean
   /** Changes with every change by an administrator. Used as the ETag. */
   readonly revision: number
-  /** `heldByKey`: with `order: key`, the records before the position that wait for an earlier one of their key. */
+  /** `heldByKey`: if the group limits keys, the records before the position that wait for an earlier one of their key. */
   readonly positions: readonly (GroupPosition & { readonly heldByKey?: number })[]
 }
 
@@ -91,6 +91,8 @@ export interface GroupSummary {
   readonly fetches: number
   /** Set while a limit on unfinished records stops new leases: the state that most of them are in, or `shard` for the shard's limit. */
   readonly blockedBy: 'running' | 'delayed' | 'parked' | 'key' | 'shard' | undefined
+  /** When the hold ends that a worker has asked for with `holdGroup`, in epoch milliseconds. */
+  readonly heldUntilMs?: number | undefined
   /** The recent throughput. Undefined until the coordinator has sampled the group's lag twice. */
   readonly rates: GroupRates | undefined
   readonly kafka?: (typeof KAFKA_USES)[number] | undefined

@@ -1,6 +1,7 @@
 // Deliberate bugs, planted from outside. The random scenarios must detect each of them.
 import { ConsumerGroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
 import { KeyBacklogs } from '../../../../src/services/groups/machine/key-backlogs.ts'
+import { KeyLimit } from '../../../../src/services/groups/machine/key-limit.ts'
 import { GroupMembership } from '../../../../src/services/groups/machine/membership.ts'
 import { OpenRecords } from '../../../../src/services/groups/machine/open-records.ts'
 import { OrderedDeliveries } from '../../../../src/services/groups/machine/ordered-deliveries.ts'
@@ -27,6 +28,36 @@ function around<Owner extends object, Name extends keyof Owner>(
       return body.call(this, (original as () => unknown).bind(this) as Owner[Name], ...args)
     } as Owner[Name]
   return () => replaced(prototype, name, wrap)
+}
+
+/** Bugs in priorities, limits per key, slow rates and holds. */
+export const LIMIT_MUTANTS: Record<string, Install> = {
+  'leases ignore priorities': around(QueueLeases, 'lease', (lease, group, command) => {
+    const { hasPriorities } = group
+    const delivery = lease(Object.assign(group, { hasPriorities: undefined }), command)
+    Object.assign(group, { hasPriorities })
+    return delivery
+  }),
+  'less urgent records fill maxOpen': around(ShardState, 'headroom', (headroom, group) => headroom(group)),
+  'each partition counts a key for itself': around(KeyLimit, 'count', () => {}),
+  'a changed concurrencyPerKey is ignored': around(ShardState, 'applyKeyLimit', () => {}),
+  'a changed rate waits for the old interval': around(
+    ConsumerGroupAdmin,
+    'alter',
+    (alter, group, command) => {
+      const { rateAt } = group
+      const result = alter(group, command)
+      group.rateAt = rateAt
+      return result
+    },
+  ),
+  'a resume does not end a hold': around(ConsumerGroupAdmin, 'alter', (alter, group, command) =>
+    alter(group, { ...command, paused: undefined }),
+  ),
+  'a restore forgets a hold': around(ShardMachine, 'restore', function (restore, rows) {
+    restore(rows)
+    for (const group of this.groups()) group.holdEndsAt = undefined
+  }),
 }
 
 export const MUTANTS: Record<string, Install> = {

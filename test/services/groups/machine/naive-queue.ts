@@ -18,9 +18,10 @@ interface NaiveRecord extends RecordId {
   leasedAt: number
   attempts: number
   expiries: number
+  wasLeased: boolean
 }
 
-const FRESH = { holder: undefined, until: 0, leasedAt: 0, attempts: 0, expiries: 0 }
+const FRESH = { holder: undefined, until: 0, leasedAt: 0, attempts: 0, expiries: 0, wasLeased: false }
 
 /** The rules of a queue over a list of all records, without positions, indexes or deliveries. */
 export class NaiveQueue {
@@ -34,10 +35,20 @@ export class NaiveQueue {
   #now = 0
   #turn = 0
   #isNewFirst = false
-  readonly #config: GroupConfig
+  #heldUntil = 0
+  #startedAt = -Infinity
+  #config: GroupConfig
+  readonly #hasPriorities: boolean
 
-  constructor(config: GroupConfig) {
+  /** A `ratePerSecond` must be so slow that attempts begin one by one. */
+  constructor(config: GroupConfig, hasPriorities: boolean) {
     this.#config = config
+    this.#hasPriorities = hasPriorities
+  }
+
+  alter(config: GroupConfig, resumes: boolean): void {
+    this.#config = config
+    if (resumes) this.#heldUntil = 0
   }
 
   addPartition(keys: readonly (number | null)[]): void {
@@ -69,8 +80,7 @@ export class NaiveQueue {
 
   /** `backlogs` has the keys whose records are skipped, which the machine can keep for longer after a trim or a seek. */
   lease(delivery: number, wanted: number, logs: readonly LogRange[], backlogs: Set<string>): NaiveRecord[] {
-    const { maxConcurrency, maxOpen } = this.#config
-    const limit = Math.min(wanted, (maxConcurrency ?? Infinity) - this.inState('running').length)
+    const limit = Math.min(wanted, this.#allowedCount())
     const picked: NaiveRecord[] = []
     let isFull = limit <= 0
     const pick = (record: NaiveRecord): boolean => {
@@ -78,40 +88,41 @@ export class NaiveQueue {
       picked.push(Object.assign(record, { state: 'running', holder: delivery, leasedAt: this.#now }))
       record.until = this.#leaseEnd(record)
       record.attempts++
+      record.wasLeased = true
+      this.#startedAt = this.#now
       isFull = picked.length === limit
       return true
     }
-    const pickRetries = (): void => {
-      const due = this.inState('delayed').filter(
-        (record) => record.until <= this.#now && !this.#isSeeking(record) && !this.#isKeyBusy(record),
-      )
-      for (const record of due.sort((a, b) => a.until - b.until)) {
+    const pickRetries = (among: readonly number[]): void => {
+      for (let record; (record = this.#firstDue(among));) {
         if (isFull || (this.#isSuspect(record) && picked.length > 0)) return
         if (pick(record) && this.#isSuspect({ ...record, attempts: record.attempts - 1 })) isFull = true
       }
     }
-    if (!this.#isNewFirst) pickRetries()
-    const retryCount = picked.length
     const unread = this.inState('new').filter(
       (record) => record.offset < logs[record.partition]!.end && !this.#isSeeking(record),
     )
     unread.sort((a, b) => Number(a.partition < this.#turn) - Number(b.partition < this.#turn))
-    for (const record of unread) {
-      const open = this.inState('running', 'delayed', 'parked')
-      const room = maxOpen - open.length
-      if (isFull || room <= backlogs.size) break
-      const own = open.filter(({ partition }) => partition === record.partition)
-      if (own.length >= maxOpen / this.partitions.length && open.length >= 0.9 * maxOpen) continue
-      const lane = `${record.partition} ${record.key}`
-      if (backlogs.has(lane) || this.#isKeyBusy(record)) {
-        const delayed = this.inState('delayed').filter((other) => `${other.partition} ${other.key}` === lane)
-        if (delayed.length >= Math.floor(room / 100)) backlogs.add(lane)
-        Object.assign(record, { state: backlogs.has(lane) ? 'skipped' : 'delayed', until: this.#now })
-      } else if (!pick(record)) break
-      this.#turn = (record.partition + 1) % this.partitions.length
+    const all = [...this.partitions.keys()]
+    let hasNew = false
+    for (const among of this.#hasPriorities ? all.map((index) => [index]) : [all]) {
+      if (!this.#isNewFirst) pickRetries(among)
+      for (const record of unread.filter(({ partition }) => among.includes(partition))) {
+        if (isFull) break
+        if (!this.#hasRoom(record, backlogs)) continue
+        const lane = `${record.partition} ${record.key}`
+        const ahead = this.#waitingAhead(record)
+        if (backlogs.has(lane) || this.#isKeyFull(record) || ahead.length > 0) {
+          if (ahead.length >= Math.max(Number(this.#hasPriorities), Math.floor(this.#room(record) / 100)))
+            backlogs.add(lane)
+          Object.assign(record, { state: backlogs.has(lane) ? 'skipped' : 'delayed', until: this.#now })
+        } else if (pick(record)) hasNew = true
+        else break
+        this.#turn = (record.partition + 1) % this.partitions.length
+      }
+      if (this.#isNewFirst) pickRetries(among)
+      if (this.#firstDue(among) !== undefined) break
     }
-    const hasNew = picked.length > retryCount
-    if (this.#isNewFirst) pickRetries()
     if (picked.length > 0) this.#isNewFirst = !hasNew && isFull
     return picked
   }
@@ -140,10 +151,12 @@ export class NaiveQueue {
     partition.seekBy = Math.max(0, ...sought.map(({ until }) => until))
   }
 
-  settle(delivery: number, { partition, offset }: RecordId, outcome: RecordOutcome): void {
+  settle(delivery: number, { partition, offset }: RecordId, outcome: RecordOutcome, holdGroup = false): void {
     const record = this.partitions[partition]!.records[offset]!
     if (record.holder !== delivery) return
     record.holder = undefined
+    if (holdGroup && outcome.as === 'released' && record.state === 'running')
+      this.#heldUntil = Math.max(this.#heldUntil, this.#now + (outcome.delayMs ?? 0))
     if (outcome.as === 'done') record.state = 'closed'
     else if (record.state === 'running') this.#retry(record, outcome)
   }
@@ -153,10 +166,12 @@ export class NaiveQueue {
     for (const { partition, offset } of isLive ? [] : rest) {
       const { records } = this.partitions[partition]!
       const record = records[offset]!
-      const isKeyLeased =
-        this.#hasKey(record) && records.some(({ key, state }) => key === record.key && state === 'running')
       if (record.holder !== delivery || record.state === 'closed' || record.expiries === 0) continue
-      if (isKeyLeased || (this.#hasKey(record) && record.state === 'parked') || this.#isSought(record))
+      if (
+        this.#isKeyFull(record) ||
+        (this.#hasKey(record) && record.state === 'parked') ||
+        this.#isSought(record)
+      )
         continue
       if (this.inState('running').length === this.#config.maxConcurrency) continue
       Object.assign(record, { state: 'running', leasedAt: this.#now, expiries: record.expiries - 1 })
@@ -228,20 +243,72 @@ export class NaiveQueue {
   }
 
   #hasKey({ key }: NaiveRecord): boolean {
-    return this.#config.order === 'key' && key !== null
+    return (this.#config.order === 'key' || this.#config.concurrencyPerKey !== null) && key !== null
   }
 
   #isSeeking({ partition }: RecordId): boolean {
     return this.partitions[partition]!.seekTo !== undefined
   }
 
-  #isKeyBusy(record: NaiveRecord): boolean {
-    const { partition, offset, key } = record
-    const isAhead = (other: NaiveRecord) =>
-      other.state === 'running' || (['delayed', 'skipped'].includes(other.state) && other.offset < offset)
+  #allowedCount(): number {
+    const { maxConcurrency, ratePerSecond } = this.#config
+    if (this.#now < this.#heldUntil) return 0
+    const due =
+      ratePerSecond === null ? Infinity : Number(this.#now >= this.#startedAt + 1_000 / ratePerSecond)
+    return Math.min(due, (maxConcurrency ?? Infinity) - this.inState('running').length)
+  }
+
+  /** The free places of `maxOpen`. Each of three priorities leaves a twentieth to the one above it. */
+  #room({ partition }: RecordId): number {
+    const { maxOpen } = this.#config
+    const reserved = this.#hasPriorities ? partition * Math.ceil(maxOpen / 20) : 0
+    return maxOpen - reserved - this.inState('running', 'delayed', 'parked').length
+  }
+
+  #hasRoom(record: RecordId, backlogs: ReadonlySet<string>): boolean {
+    const { maxOpen } = this.#config
+    if (this.#hasPriorities)
+      return this.#room(record) > [...backlogs].filter((lane) => Number(lane[0]) <= record.partition).length
+    const open = this.inState('running', 'delayed', 'parked')
+    const own = open.filter(({ partition }) => partition === record.partition)
     return (
-      this.#hasKey(record) &&
-      this.partitions[partition]!.records.some((other) => other.key === key && isAhead(other))
+      this.#room(record) > backlogs.size &&
+      (own.length < maxOpen / this.partitions.length || open.length < 0.9 * maxOpen)
+    )
+  }
+
+  #firstDue(among: readonly number[]): NaiveRecord | undefined {
+    return this.inState('delayed')
+      .filter(
+        (record) => among.includes(record.partition) && record.until <= this.#now && !this.#isSeeking(record),
+      )
+      .sort((a, b) => a.until - b.until)
+      .find(
+        (record) => !this.#isKeyFull(record) && !(this.#keepsOrder && this.#waitingAhead(record).length > 0),
+      )
+  }
+
+  get #keepsOrder(): boolean {
+    return this.#config.order === 'key' && (this.#config.concurrencyPerKey ?? 1) === 1
+  }
+
+  #isKeyFull(record: NaiveRecord): boolean {
+    if (!this.#hasKey(record)) return false
+    const { concurrencyPerKey } = this.#config
+    const spansPartitions = this.#hasPriorities || concurrencyPerKey !== null
+    const running = this.inState('running').filter(
+      ({ key, partition }) => key === record.key && (spansPartitions || partition === record.partition),
+    )
+    return running.length >= (concurrencyPerKey ?? 1)
+  }
+
+  #waitingAhead(record: NaiveRecord): NaiveRecord[] {
+    return this.partitions[record.partition]!.records.slice(
+      0,
+      this.#hasKey(record) ? record.offset : 0,
+    ).filter(
+      ({ key, state, wasLeased }) =>
+        key === record.key && ['delayed', 'skipped'].includes(state) && (this.#keepsOrder || !wasLeased),
     )
   }
 }

@@ -9,6 +9,8 @@ import { randomSettle, recent } from './random-settle.ts'
 import { TestGroup, text, type TestShard } from './test-shard.ts'
 
 const RECORDS = 50
+/** Time passes in whole seconds, which is just short of these intervals. */
+const SLOW_RATES = [0.995, 0.0995]
 
 /** Sends random, late and repeated commands to a queue and to the naive one, and compares them. */
 export class QueueScenario {
@@ -21,19 +23,26 @@ export class QueueScenario {
   #lastAct: { command: Omit<ActCommand, 'kind' | 'group'>; changed: number } | undefined
 
   #hasCut = false
+  readonly #hasLimits: boolean
 
-  constructor(random: Random, shard: TestShard) {
+  /** With `hasLimits`, it also draws priorities, limits per key, slow rates and holds. */
+  constructor(random: Random, shard: TestShard, hasLimits = false) {
+    const hasPriorities = hasLimits && random.chance(0.6)
     const config = {
       maxAttempts: random.pick([1, 2, 4, null]),
       maxOpen: random.pick([6, 20, 320]),
       timeoutMs: random.pick([null, 15_000, 32_000]),
       maxConcurrency: random.pick([null, null, 4]),
       order: random.pick(['none', 'key'] as const),
+      concurrencyPerKey: hasLimits ? random.pick([null, 1, 2, 3]) : null,
+      ratePerSecond: hasLimits && random.chance(0.2) ? random.pick(SLOW_RATES) : null,
+      hasPriorities,
     }
     this.#random = random
+    this.#hasLimits = hasLimits
     this.#group = new TestGroup('queue', [0], config, shard)
-    this.#naive = new NaiveQueue(this.#group.state.config)
-    this.#addPartition()
+    this.#naive = new NaiveQueue(this.#group.state.config, hasPriorities)
+    for (let count = hasPriorities ? 3 : 1; count > 0; count--) this.#addPartition()
   }
 
   get #backlogs(): Backlog[] {
@@ -48,7 +57,8 @@ export class QueueScenario {
     const random = this.#random
     const log = random.pick(this.#group.logs)
     log.end = Math.min(RECORDS, log.end + random.integer(3))
-    if (random.chance(0.15)) this.#administer()
+    if (this.#hasLimits && random.chance(0.08)) this.#changeLimits()
+    else if (random.chance(0.15)) this.#administer()
     else if (this.#backlogs.length > 0 && random.chance(0.3)) this.#refill()
     else if (random.chance(0.5)) this.#lease()
     else if (random.chance(0.3)) this.#extend()
@@ -90,7 +100,12 @@ export class QueueScenario {
     const expected = this.#naive.lease(delivery, limit, group.logs, backlogs)
     assert.equal(text(recordsInRuns(runs)), text(expected))
     assert.deepEqual(attempts, pluck(expected, 'attempts'))
-    assert.ok(predicted >= expected.length, 'a delayed fetch would miss records')
+    // The prediction counts one waiting record of each key, even if several may start.
+    const isExact = (group.state.config.concurrencyPerKey ?? 1) === 1
+    assert.ok(
+      predicted >= (isExact ? expected.length : Math.min(1, expected.length)),
+      'a delayed fetch would miss records',
+    )
     if ('why' in result) assert.equal(group.availability.records, 0, 'the coordinator would spin')
     else this.#leases.push({ ...result, request })
   }
@@ -117,10 +132,12 @@ export class QueueScenario {
     const naive = this.#naive
     const { how, outcomes } = randomSettle(this.#random, lease)
     const isLive = naive.held(lease.delivery).length > 0
-    const { lost, expiresAt } = this.#group.settle(lease, how)
+    const holdGroup = this.#hasLimits && this.#random.chance(0.3)
+    const { lost, expiresAt } = this.#group.settle(lease, { ...how, holdGroup })
     const isLost = (id: (typeof lost)[number]) => lost.some((other) => text([other]) === text([id]))
     if (how.extend === false) assert.ok(!naive.held(lease.delivery).some(isLost))
-    for (const [id, outcome] of outcomes) if (outcome !== undefined) naive.settle(lease.delivery, id, outcome)
+    for (const [id, outcome] of outcomes)
+      if (outcome !== undefined) naive.settle(lease.delivery, id, outcome, holdGroup)
     for (const id of recordsInRuns(how.ack!))
       assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
     // A revived delivery no longer knows its request.
@@ -142,6 +159,18 @@ export class QueueScenario {
     assert.equal(expiresAt, isExtended ? naive.held(lease.delivery)[0]!.until : undefined)
     for (const [delivery, id] of this.#taken)
       if (isLive && delivery === lease.delivery) assert.ok(text(lost).split(' ').includes(id))
+  }
+
+  #changeLimits(): void {
+    const random = this.#random
+    const { concurrencyPerKey, ratePerSecond } = this.#group.state.config
+    const config = {
+      concurrencyPerKey: concurrencyPerKey && random.pick([1, 2, 3]),
+      ratePerSecond: ratePerSecond && random.pick(SLOW_RATES),
+    }
+    const paused = random.pick([false, undefined])
+    this.#group.alter({ config, paused })
+    this.#naive.alter(this.#group.state.config, paused === false)
   }
 
   #administer(): void {

@@ -1,7 +1,7 @@
 // SEEDS=5000 runs more seeds.
 import assert, { AssertionError } from 'node:assert/strict'
 import { Random } from '../../../support/random.ts'
-import { MUTANTS } from './mutants.ts'
+import { LIMIT_MUTANTS, MUTANTS } from './mutants.ts'
 import { OrderedScenario } from './ordered-scenario.ts'
 import { QueueScenario } from './queue-scenario.ts'
 import { LEASE_MS, TestShard } from './test-shard.ts'
@@ -11,14 +11,16 @@ const SEEDS = Number(process.env['SEEDS'] ?? 25)
 const STEPS = 300
 
 /** The groups share a shard, and so its serial numbers and its deadlines. */
-function runSeed(seed: number): void {
+function runSeed(seed: number, hasLimits: boolean): void {
   const random = new Random(seed)
   const shard = new TestShard(() =>
     random.chance(0.08) ? random.pick(['index', 'checkpoint'] as const) : undefined,
   )
-  const scenarios = [QueueScenario, OrderedScenario, random.pick([QueueScenario, OrderedScenario])].map(
-    (Scenario) => new Scenario(random, shard),
-  )
+  const scenarios = hasLimits
+    ? [new QueueScenario(random, shard, true)]
+    : [QueueScenario, OrderedScenario, random.pick([QueueScenario, OrderedScenario])].map(
+        (Scenario) => new Scenario(random, shard),
+      )
   for (let step = 0; step < STEPS; step++) {
     const chosen = random.pick(scenarios)
     chosen.step()
@@ -32,10 +34,10 @@ function runSeed(seed: number): void {
   }
 }
 
-function firstFailure(): Error | undefined {
+function firstFailure(hasLimits: boolean): Error | undefined {
   for (let seed = 1; seed <= SEEDS; seed++) {
     try {
-      runSeed(seed)
+      runSeed(seed, hasLimits)
     } catch (cause) {
       return new Error(`Seed ${seed} failed.`, { cause })
     }
@@ -44,13 +46,13 @@ function firstFailure(): Error | undefined {
 }
 
 test('the machine agrees with naive rules, and with a replica that restarts at random entries @long', () => {
-  const failure = firstFailure()
+  const failure = firstFailure(false) ?? firstFailure(true)
   if (failure !== undefined) throw failure
 })
 
-for (const [bug, install] of Object.entries(MUTANTS))
+for (const [bug, install] of Object.entries({ ...MUTANTS, ...LIMIT_MUTANTS }))
   test(`the scenarios detect that ${bug} @long`, (t) => {
     t.after(install())
-    const cause = firstFailure()?.cause
+    const cause = firstFailure(bug in LIMIT_MUTANTS)?.cause
     assert.ok(cause instanceof AssertionError, `Expected a failed check, but got ${String(cause)}.`)
   })

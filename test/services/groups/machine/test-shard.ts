@@ -126,11 +126,11 @@ export class TestGroup {
   constructor(
     mode: GroupMode,
     ends: readonly number[],
-    config: Partial<GroupConfig> = {},
+    { hasPriorities, ...config }: Partial<GroupConfig & Pick<CreateCommand, 'hasPriorities'>> = {},
     shard = new TestShard(),
   ) {
     const name = `g${shard.machine.groups().length}`
-    accepted(shard.send(createCommand(name, { mode, config, partitions: ends.length })))
+    accepted(shard.send(createCommand(name, { mode, config, hasPriorities, partitions: ends.length })))
     this.shard = shard
     this.state = shard.machine.find('t', name)!
     this.logs = ends.map((end, partition) => ({ partition, start: 0, end }))

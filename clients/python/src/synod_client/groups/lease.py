@@ -30,8 +30,8 @@ def failed(reason: object = None, delay: float | timedelta | None = None, park: 
     return Outcome("failed", without_none({**members, "reason": reason}))
 
 
-def released(delay: float | timedelta | None = None) -> Outcome:
-    return Outcome("released", without_none({"delayMs": _delay_ms(delay)}))
+def released(delay: float | timedelta | None = None, hold_group: bool = False) -> Outcome:
+    return Outcome("released", without_none({"delayMs": _delay_ms(delay), "holdGroup": hold_group or None}))
 
 
 def _delay_ms(delay: float | timedelta | None) -> int | None:

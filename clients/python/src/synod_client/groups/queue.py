@@ -63,6 +63,8 @@ class QueueMode:
         self._ticked_at = 0.0
         self._informed_at = 0.0
         """When a delivery or an extension last showed whether the group is paused."""
+        self._may_be_held = False
+        """This worker has held the group, and no extension has shown since that the hold is over."""
 
     @property
     def waiting_since(self) -> float | None:
@@ -116,7 +118,8 @@ class QueueMode:
         retry_at = next((at for at, lease in enumerate(ready[: self._limit]) if lease.attempt > 1), None)
         if retry_at is None and len(ready) < self._limit and ready[0].received_at > due:
             return []
-        if self._ticked_at >= self._informed_at + _FRESH:
+        # A record that arrives during a hold may have been leased just before it, so the broker must confirm that one too.
+        if self._may_be_held or self._ticked_at >= self._informed_at + _FRESH:
             self._extend(ready[0].delivery, self._ticked_at)
             self._awaited_id = self._last_id
             return []
@@ -202,6 +205,8 @@ class QueueMode:
         self._last_id += 1
         ack = {"type": "ack", "id": str(self._last_id), "delivery": token, **members}
         self._unconfirmed[self._last_id] = _Request(ack, now, done)
+        if "holdGroup" in ack:
+            self._awaited_id = self._last_id
         self._link.send(ack)
 
     def _confirm(self, acked: Mapping[str, Any], now: float) -> None:
@@ -209,6 +214,10 @@ class QueueMode:
             return
         if "extend" in request.ack:
             self._informed_at = now
+            if not acked.get("paused") and int(acked["id"]) == self._awaited_id:
+                self._may_be_held = False
+        if "holdGroup" in request.ack:
+            self._may_be_held = True
         if acked.get("paused"):
             self.release_idle(now)
         lost = set(acked["lost"])

@@ -88,9 +88,14 @@ class GroupRecord(Record[Value]):
         park = park or (isinstance(reason, BaseException) and is_permanent(reason))
         self._settle(self._lease, failed(reason, delay, park))
 
-    def release(self, *, delay: float | timedelta | None = None) -> None:
+    def release(self, *, delay: float | timedelta | None = None, hold_group: bool = False) -> None:
         """
         Gives the record back without counting the attempt. It is delivered again after `delay` seconds: by default one, at
-        most 12 hours.
+        most 12 hours. With `hold_group`, no worker of the queue gets any record until then, which suits a 429 from an API.
+        In an ordered group, `hold_group` raises ValueError.
         """
-        self._settle(self._lease, released(delay))
+        if hold_group and self.fence is not None:
+            raise ValueError(
+                "`hold_group` needs a queue. In an ordered group, a release already holds up its partition."
+            )
+        self._settle(self._lease, released(delay, hold_group))

@@ -79,6 +79,9 @@ export const progressShape = {
   unknownPartitions: count('Partitions that `lag` omits, because none of their replicas responded.'),
   stuckPartitions: count('Ordered partitions that wait for a failing record.'),
   fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
+  heldUntil: time(
+    'A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that.',
+  ).optional(),
   blockedBy: z
     .enum(['running', 'delayed', 'parked', 'key', 'shard'])
     .optional()
@@ -330,6 +333,7 @@ function progressJson(group: Omit<GroupSummary, 'members'>) {
     stuckPartitions,
     fetches,
     blockedBy,
+    heldUntil: group.heldUntilMs === undefined ? undefined : timeText(group.heldUntilMs),
     rates,
     usedAt: timeText(usedAtMs),
     kafka: group.kafka,

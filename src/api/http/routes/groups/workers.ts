@@ -19,6 +19,7 @@ import { PAGE_BYTES, WAIT_MS_MAX } from '../../../service/read/page.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
   attemptSchema,
+  checkHold,
   CREATE_CODES,
   deliverySchema,
   failureShape,
@@ -27,6 +28,7 @@ import {
   GROUP_CODES,
   GROUP_PATH,
   groupParams,
+  holdGroupSchema,
   memberNameSchema,
   parseFailure,
   parseRecordId,
@@ -68,6 +70,7 @@ const nextQuery = z.object({
     '10s',
     DELAY_MS_MAX,
   ),
+  holdGroup: flagParameter(holdGroupSchema.description!),
   reason: failureShape.reason,
   park: flagParameter(failureShape.park.description!),
   wait: durationParameter(
@@ -104,7 +107,7 @@ const leaseMs = count('The time that is left to settle the records or to extend 
 const why = z
   .enum(['no-records', 'paused', 'owned-by-members', 'open-full', 'limited', 'held-back'])
   .describe(
-    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.',
+    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.',
   )
 const lost = z
   .array(recordIdSchema)
@@ -169,6 +172,7 @@ const settlementSchema = z
       'Records to deliver again after `delayMs`. This does not count as an attempt.',
     ).optional(),
     delayMs: releaseDelaySchema,
+    holdGroup: holdGroupSchema,
     rest: z
       .enum(['done', 'failed', 'released'])
       .optional()
@@ -309,7 +313,8 @@ function fetchAndSend(
 
 /** Reads the acks that a fetch carries for earlier deliveries (`done`, `failed`, `released`). Empty values are ignored. */
 function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
-  const { done, failed, released, delay: delayMs, reason } = query
+  const { done, failed, released, delay: delayMs, reason, holdGroup } = query
+  checkHold(holdGroup, released !== undefined, invalidParameter)
   const settlements: Settlement[] = []
   if (done) settlements.push({ delivery: done, rest: { as: 'done' } })
   if (failed)
@@ -318,7 +323,11 @@ function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
       rest: { as: 'failed', delayMs, reason, park: query.park || undefined },
     })
   if (released)
-    settlements.push({ delivery: released, rest: { as: 'released', delayMs: delayMs ?? RELEASE_DELAY_MS } })
+    settlements.push({
+      delivery: released,
+      holdGroup,
+      rest: { as: 'released', delayMs: delayMs ?? RELEASE_DELAY_MS },
+    })
   if (new Set(settlements.map(({ delivery }) => delivery)).size < settlements.length)
     throw invalidParameter(
       'The query gives one delivery two outcomes.',
@@ -342,7 +351,8 @@ function settlementOf({
   const failed = given.failed?.map(parseFailure) ?? []
   const released = given.released?.map(parseRecordId) ?? []
   const rest = given.rest && { as: given.rest, delayMs: given.rest === 'released' ? delayMs : undefined }
-  return { delivery, done, failed, released, delayMs, rest, extend: given.extend }
+  checkHold(given.holdGroup, released.length > 0 || given.rest === 'released')
+  return { delivery, done, failed, released, delayMs, holdGroup: given.holdGroup, rest, extend: given.extend }
 }
 
 function valueResponse(fetched: Fetched, _: string, topicId: string): FullResponse {

@@ -10,6 +10,7 @@ import {
   fenceSchema,
   groupModeSchema,
   groupNameSchema,
+  holdGroupSchema,
   memberNameSchema,
   positionShape,
   recordIdSchema,
@@ -109,6 +110,7 @@ const ack = z
     done: recordIdsSchema('Queue mode: records that were processed.').optional(),
     released: recordIdsSchema('Like `failed`, but no attempt is counted.').optional(),
     delayMs: releaseDelaySchema,
+    holdGroup: holdGroupSchema,
     fence: fenceSchema.optional().describe('Ordered mode: the fence of the `released` record.'),
     extend: z
       .boolean()
@@ -160,7 +162,7 @@ const acked = z
       .boolean()
       .optional()
       .describe(
-        'Queue mode, after `extend`: the group is paused, so release the records that you have not begun.',
+        'Queue mode, after `extend`: the group is paused or held, so release the records that you have not begun.',
       ),
   })
   .openapi('AckedFrame', { description: 'The ack is durable on a majority.' })

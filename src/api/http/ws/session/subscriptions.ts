@@ -13,7 +13,7 @@ import { fromCursor } from '../../../service/read/start-position.ts'
 import { findTarget, resumeStart } from '../../../service/read/start.ts'
 import { positionList, progressOf, TopicSubscription } from '../../../service/read/subscription.ts'
 import { draining } from '../../../service/service.ts'
-import { parseFailure, parseRecordId } from '../../api/group-schemas.ts'
+import { checkHold, parseFailure, parseRecordId } from '../../api/group-schemas.ts'
 import { pumpFeed, type FeedSink } from '../../feeds/feed.ts'
 import { FEEDS } from '../../feeds/feeds.ts'
 import { fieldError } from '../../records/batch-body.ts'
@@ -282,7 +282,7 @@ function memberFrame(sid: string, event: MemberEvent): ServerFrame {
 }
 
 const OTHER_MODES_FIELDS = {
-  ordered: ['delivery', 'done'],
+  ordered: ['delivery', 'done', 'holdGroup'],
   queue: ['positions', 'partitions', 'fence'],
 } as const
 
@@ -304,11 +304,12 @@ function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode): Work
       HINTS[mode],
     )
   if (frame.type === 'release') return { release: frame.partitions }
-  const { positions, delivery, extend, fence, delayMs = RELEASE_DELAY_MS } = frame
+  const { positions, delivery, extend, fence, holdGroup, delayMs = RELEASE_DELAY_MS } = frame
   const released = frame.released?.map(parseRecordId)
   const failed = frame.failed?.map(parseFailure)
+  checkHold(holdGroup, isUsed(released))
   if (mode === 'queue')
-    return { delivery, extend, done: frame.done?.map(parseRecordId), failed, released, delayMs }
+    return { delivery, extend, done: frame.done?.map(parseRecordId), failed, released, delayMs, holdGroup }
   if (released === undefined) return { positions, extend, failed }
   const postponed = released.map((record) => ({ ...record, fence, delayMs, isReleased: true }))
   return { positions, extend, failed: [...(failed ?? []), ...postponed] }

@@ -5,6 +5,7 @@ import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { FailedRead } from '../../../log/archive/failed-reads.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
 import { HELD_BACK_MS, type Topic } from '../../../../base/topic.ts'
+import { heldForMs } from '../../machine/policy.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
 import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup, GroupPartition } from '../../machine/state.ts'
@@ -92,6 +93,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
   if (topic.config.archive) failedReads.push(...(await leadership.host.failedReadsOf(topic)))
   const idleFetches = fetches.waitingIn(group)
   const kafka = kafkaUseOf(leadership, group)
+  const heldMs = heldForMs(group, leadership.time.atMs())
   const measured = {
     name,
     topic: topic.name,
@@ -108,6 +110,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     stuckPartitions: views.filter(({ stuck }) => stuck !== undefined).length,
     fetches: idleFetches + group.deliveries.size,
     blockedBy: leadership.machine.blockedBy(group),
+    heldUntilMs: heldMs && Math.round(leadership.host.wallMs() + heldMs),
     rates: lagSamples.rates(group),
     usedAtMs,
     kafka: kafka?.use,
@@ -124,6 +127,8 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     ).length,
     config: group.config,
     hasSelection: group.selection !== undefined,
+    heldMs,
+    waitsForRate: group.rateAt > leadership.time.atMs(),
     lost: group.lost,
     isLosing: group.isLosing,
     failedInARow: group.failedInARow,

@@ -36,6 +36,10 @@ const RATE_NOISE = 0.05
 export interface Facts extends Omit<GroupSummary, 'verdict' | 'kafka'> {
   readonly config: GroupConfig
   readonly hasSelection?: boolean
+  /** The time that is left of a hold by `holdGroup`. */
+  readonly heldMs?: number | undefined
+  /** `ratePerSecond` allows no attempt at this moment. */
+  readonly waitsForRate?: boolean
   /** Set if Kafka's consumers use the group. They commit only periodically, so that delay is subtracted from the ages of records. */
   readonly kafka?: (Omit<KafkaUse, 'commitDelayMs'> & { readonly uncommittedMs: number }) | undefined
   /** A record awaits its retry after a response of 410 Gone. Only meaningful for a webhook. */
@@ -159,7 +163,7 @@ const RULES: readonly Rule[] = [
       facts.rates !== undefined &&
       facts.lately.done + facts.lately.failed === 0 &&
       (facts.longestRunning?.runningMs ?? Infinity) >= STALLED_MS &&
-      (facts.config.ratePerSecond ?? 1) >= 1,
+      !isResting(facts),
     (facts) =>
       `${behind(facts)} Its workers have not ${facts.kafka ? 'committed an offset' : 'finished a record'} lately. Check their logs.`,
   ],
@@ -188,12 +192,12 @@ const RULES: readonly Rule[] = [
   // Warn about an old backlog until rates are known, because a stalled group cannot yet be distinguished from a recovering one.
   [
     'pace-unknown',
-    ({ rates, backlogMs = 0 }) => rates === undefined && backlogMs >= STALLED_MS,
+    (facts) => facts.rates === undefined && (facts.backlogMs ?? 0) >= STALLED_MS && !isResting(facts),
     (facts) => `${behind(facts)} Its pace is not known yet. If this lasts, check the logs of its workers.`,
   ],
   [
     'limited',
-    (facts) => isBehind(facts) && limitText(facts) !== undefined,
+    (facts) => (isBehind(facts) || facts.heldMs !== undefined) && limitText(facts) !== undefined,
     (facts) => `${behind(facts)} ${limitText(facts)}`,
   ],
   [
@@ -227,6 +231,8 @@ export function verdictOf(facts: Facts): GroupVerdict {
 /** Extra sentences for the group's status message, such as counts of parked or lost records, whatever its health state. */
 function* notes(facts: Facts, state: GroupState): Generator<string> {
   const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
+  if (facts.heldMs !== undefined)
+    yield `A worker has asked with holdGroup that no record starts for another ${roughDurationText(facts.heldMs)}. Resuming the group ends that.`
   if (parked > 0 && state !== 'parked') yield `${plural(parked, 'record is', 'records are')} parked.`
   if (retrying > stuck.length) {
     const next =
@@ -301,6 +307,11 @@ function isBehind({ backlogMs = 0, heldByKey, lagMs }: Facts): boolean {
   return backlogMs >= FRESH_MS || (heldByKey > 0 && lagMs >= FRESH_MS)
 }
 
+/** Whether a hold or a slow rate explains why the group has finished nothing lately. */
+function isResting({ heldMs, waitsForRate = false, config }: Facts): boolean {
+  return heldMs !== undefined || (waitsForRate && (config.ratePerSecond ?? 1) < 1)
+}
+
 /** By how many records per second the lag shrinks. */
 function gainOf({ rates: { done, appended } = { done: 0, appended: 0 } }: Facts): number {
   return Math.abs(done - appended) <= appended * RATE_NOISE ? 0 : done - appended
@@ -313,10 +324,12 @@ function limitText({
   blockedBy,
   idleFetches,
   rates,
+  heldMs,
   heldByKey,
   backlogMs = 0,
 }: Facts): string | undefined {
-  const { maxConcurrency, ratePerSecond } = config
+  const { maxConcurrency, concurrencyPerKey, ratePerSecond } = config
+  if (heldMs !== undefined) return 'It is on hold.'
   if (running >= (maxConcurrency ?? Infinity))
     return `maxConcurrency lets only ${plural(maxConcurrency!, 'record')} run at once.`
   if (blockedBy === 'running') return 'Its workers hold as many records as maxOpen allows.'
@@ -326,7 +339,7 @@ function limitText({
   )
     return `ratePerSecond lets only ${rate(ratePerSecond)} start per second.`
   return heldByKey > 0 && backlogMs < FRESH_MS
-    ? `${plural(heldByKey, 'record waits', 'records wait')} for an earlier one with the same key.`
+    ? `${plural(heldByKey, 'record waits', 'records wait')} for an earlier one with the same key${concurrencyPerKey === null ? '' : ` (concurrencyPerKey: ${concurrencyPerKey})`}.`
     : undefined
 }
 

@@ -4,6 +4,7 @@ import type { ChangeOf, ConfigProblem, Difference } from '../../../../base/setti
 import {
   hasKeyIndex,
   leaderDomainsOf,
+  prioritiesProblem,
   schemaBytes,
   topicSettings,
   type TopicConfig,
@@ -64,6 +65,7 @@ export function creationProblem(
     newPartitionsProblem({ before: 0, added: partitions, replicationFactor, by }, tables) ??
     invalidConfig(
       configProblem(config, replicationFactor) ??
+        prioritiesProblem(config, partitions.length) ??
         domainProblem(config, tables.members) ??
         schemaSpaceProblem(schemaBytes(config), tables),
     )
@@ -111,6 +113,7 @@ export function alterationProblem(
   const problem =
     revisionProblem(topic, change.ifRevision) ??
     invalidConfig(changeProblem(topic.config, config, replicationFactor)) ??
+    invalidConfig(prioritiesProblem(config, before + (addPartitions?.replicas.length ?? 0))) ??
     invalidConfig(schemaSpaceProblem(schemaBytes(config) - schemaBytes(topic.config), tables)) ??
     // Check only a new value, so that a failure domain whose brokers were removed does not block other changes.
     (config.leaderDomains === topic.config.leaderDomains

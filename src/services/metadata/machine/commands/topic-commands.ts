@@ -88,11 +88,12 @@ const createTopic = defineCommand({
     if (!isTopicName(name)) throw invalidParameter(`'${name}' is not a topic name.`, TOPIC_NAME_HINT)
     const existing = controller.metadata.topic(name)
     const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
+    const count = request.partitions ?? config.priorities ?? 1
     // An existing topic keeps its placement.
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
-      chosenReplicas(request, request.partitions ?? 1, controller) ??
-      controller.place(request.partitions ?? 1, request.replicationFactor, config.leaderDomains)
+      chosenReplicas(request, count, controller) ??
+      controller.place(count, request.replicationFactor, config.leaderDomains)
     const factor =
       existing === undefined ? partitions[0]!.length : replicationFactorOf(existing.partitions[0]!)
     const problem = configProblem(config, factor)

@@ -39,12 +39,13 @@ final class Ingest {
     this.postBatch = postBatch;
   }
 
-  IngestResult run(Iterable<NewRecord> records, String partitioner, int partitionCount) {
+  IngestResult run(Iterable<NewRecord> records, String partitioner, boolean hasPriorities, int partitionCount) {
     int batchBytes = Math.min(BATCH_BYTES, BUFFER_BYTES / partitionCount);
     Map<Integer, Pending> pending = new TreeMap<>();
     for (NewRecord record : records) {
-      NewRecord placed =
-          record.partition() == null ? record.onPartition((int) (hash(partitioner, record) % partitionCount)) : record;
+      // If each partition is a priority, a record that names none gets the middle one, whatever its key.
+      NewRecord placed = record.partition() != null ? record
+          : record.onPartition(hasPriorities ? partitionCount / 2 : (int) (hash(partitioner, record) % partitionCount));
       Pending batch = pending.computeIfAbsent(placed.partition(), partition -> new Pending());
       batch.records.add(placed);
       batch.bytes += Utf8.size(placed.written());

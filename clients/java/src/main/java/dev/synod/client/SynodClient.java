@@ -210,7 +210,9 @@ public final class SynodClient implements AutoCloseable {
         receiptsOf(calls.send(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))), batch.size()));
     JsonObject found = calls.json(reading(path(topic).addQueryParameter("consistency", "linearizable"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
-    return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
+    var priorities = found.getAsJsonObject("config").get("priorities");
+    boolean hasPriorities = priorities != null && !priorities.isJsonNull();
+    return ingest.run(records, partitioner, hasPriorities, found.getAsJsonArray("partitions").size());
   }
 
   public Receipt produceBytes(String topic, byte[] value, String contentType) {
