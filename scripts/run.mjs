@@ -95,6 +95,10 @@ const PROGRAMS = {
       'the key index: heap, a latest value, the history of a key, and W3 with random keys',
     ],
     feeds: ['bench/keys/feeds', '10,000 users with a feed each, and opening a feed on a topic of 1 GiB'],
+    conversations: [
+      'bench/keys/conversations',
+      'a broker’s memory during 100,000 short streams with a key each',
+    ],
     'key-readers': ['bench/keys/readers', '10,000 live readers with a key each, against W1 without readers'],
     'kill-all': ['bench/failures/kill-all', 'kill -9 of all brokers under load'],
     latency: ['bench/compare/latency', 'latency up to p99.9 at fixed rates, against NATS'],

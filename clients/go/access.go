@@ -47,6 +47,8 @@ type TokenSpec struct {
 	Grants []string
 	// Subject names the token's user in the audit log.
 	Subject string
+	// Limits are those of Subject at each broker. An omitted one is a quarter of the API key's.
+	Limits *generated.TokenLimits
 	// ExpiresIn is one hour if zero.
 	ExpiresIn time.Duration
 }
@@ -56,7 +58,7 @@ type Token = generated.Token
 
 // CreateToken creates a token from the client's API key.
 func (c *Client) CreateToken(ctx context.Context, spec TokenSpec) (Token, error) {
-	body := generated.TokenSpec{Subject: given(spec.Subject)}
+	body := generated.TokenSpec{Subject: given(spec.Subject), Limits: spec.Limits}
 	if spec.Grants != nil {
 		body.Grants = &spec.Grants
 	}

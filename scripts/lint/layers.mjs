@@ -90,7 +90,7 @@ export const CLIENT = 'synod-client'
 const IN_BROWSER = [
   // Wording and figures that it shares with the command.
   ...inside('src/base', 'display did-you-mean.ts json.ts codec/json-syntax.ts codec/shell-word.ts'),
-  ...inside('src/base', 'sizes.ts standby.ts time/duration.ts time/timestamp.ts'),
+  ...inside('src/base', 'collections.ts sizes.ts standby.ts time/duration.ts time/timestamp.ts'),
   // Names, settings, filters and grants, which it checks as a broker would.
   ...inside(
     'src/base',

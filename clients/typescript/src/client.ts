@@ -69,6 +69,7 @@ import {
   type ValidatedRead,
 } from './typed.ts'
 import { Values } from './values.ts'
+import { writersOf, type Writer, type WriterOptions } from './writer.ts'
 
 export type { AccessOptions } from './access.ts'
 export type { Credit, GroupMode } from './frames.ts'
@@ -94,6 +95,7 @@ export { inTraceOf } from './trace.ts'
 export type { TransactionRecord } from './transact.ts'
 export { InvalidValue, type AllTyped, type Issue, type Typed, type Validator } from './typed.ts'
 export type * from './values.ts'
+export type { Writer, WriterOptions, WriterRecord } from './writer.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 /** What a subscription gets from its client and its other arguments. */
 type Supplied = 'urls' | 'topic' | 'bigints'
@@ -230,6 +232,14 @@ export interface SynodClient {
   ): Promise<void>
   /** Gets, puts, deletes and lists the latest values of a topic's keys. */
   values(topic: string): Values
+  /**
+   * Writes a short stream, such as an LLM's answer, to an unused key of a topic with `keyIndex`. Read it with `until: 'tombstone'`.
+   * @example
+   * const writer = client.writer('answers', 'answer-17')
+   * for (const text of ['Hello', ' world']) void writer.write({ text })
+   * await writer.close()
+   */
+  writer(topic: string, key: RecordKey, options?: WriterOptions): Writer
   /** Loads the latest record of each key, and keeps them current until the table is closed. */
   table(topic: string, options?: TableOptions): Promise<Table>
   /**
@@ -305,6 +315,7 @@ export function createSynodClient(
       new Schedules(brokers, topic).put(drawKey(), record, due, checked(more, OPTIONS.call)),
     schedules: (topic) => new Schedules(brokers, topic),
     values: (topic) => new Values(brokers, topic),
+    writer: writersOf(brokers),
     async table(topic, more = {}) {
       checked(more, OPTIONS.table)
       // Throw now if there is no WebSocket implementation, because the table subscribes only after this call has returned.

@@ -11,7 +11,7 @@ export interface FeedOptions extends ConnectorOptions, Selection {
    * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
    */
   readonly from?: string | Readonly<Record<number, number>> | undefined
-  /** Where to end (exclusive), in the text forms of `from`. It is resolved once, when the subscription opens. Not for a pattern. */
+  /** Where to end (exclusive), in the text forms of `from`, resolved once at the start; or 'tombstone', with one `key`. Not for a pattern. */
   readonly until?: string | undefined
   /** Waits for a closed topic to be reopened, as tables and patterns do. */
   readonly isEndless?: boolean | undefined

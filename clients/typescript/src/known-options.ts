@@ -49,6 +49,8 @@ export const OPTIONS = {
   put: ['ifMatch', 'ifAbsent', 'contentType', 'headers', ...WRITE],
   delete: ['ifMatch', ...WRITE],
   list: ['keyPrefix', 'consistency', ...READ],
+  writer: ['timeoutMs'],
+  write: ['value', 'text', 'base64', 'contentType', 'headers'],
   putSchedule: ['idempotencyKey', ...CALL],
   timing: ['delayMs', 'at', 'cron', 'timeZone'],
   table: ['keyPrefix', 'onChange', 'signal'],

@@ -121,10 +121,20 @@ export interface StreamOptions extends ReadOptions, Selection {
 export interface TokenSpec {
   /** A subset of the API key's grants, such as `read:orders`. Default: all of them. */
   readonly grants?: readonly string[] | undefined
-  /** Names the token's user in the audit log. */
+  /** Names the token's user, for limits, blocking and the audit log. */
   readonly subject?: string | undefined
+  /** The limits of `subject` at each broker, which all its tokens share. Default: a quarter of each limit of the API key. */
+  readonly limits?: TokenLimits | undefined
   /** Default: one hour. */
   readonly expiresInMs?: number | undefined
+}
+
+export interface TokenLimits {
+  readonly requestsPerSecond?: number | undefined
+  readonly produceBytesPerSecond?: number | undefined
+  readonly readBytesPerSecond?: number | undefined
+  /** Open WebSockets, streams and ingests. */
+  readonly streams?: number | undefined
 }
 
 export interface Token {

@@ -42,7 +42,7 @@ export interface RecordInput<Value = unknown> {
   readonly priority?: number
   /**
    * The call is stored only if the latest record of this key has this offset, or with -1 if the key has no value. Otherwise it
-   * rejects with `key-changed`. All its records must go to one partition, and the topic needs `keyIndex`.
+   * rejects with `key-changed`. All its records must go to one partition, and the topic needs `keyIndex`. With -2, the key must have no record at all.
    */
   readonly expectedKeyOffset?: number
   /** RFC 3339. Brokers store it but do not use it. */

@@ -84,23 +84,37 @@ function withUndeclared(
   const { blocked = [], issuedAfter, ...fields } = declared
   const isDropped = inventory.declare({ kind: 'issuer', name }, [
     ...Object.keys(fields),
-    ...blocked.map((subject) => `blocked=${subject}`),
+    ...blockFields(blocked),
     ...(issuedAfter === undefined ? [] : [`issuedAfter=${issuedAfter}`]),
   ])
   if (before?.kind !== declared.kind) return declared
   const hasOwnKeys = declared.issuer !== before.issuer || KEY_SOURCES.some((field) => field in declared)
   const kept = without(before, [...Object.keys(before).filter(isDropped), ...(hasOwnKeys ? KEY_SOURCES : [])])
-  const stillBlocked = before.blocked?.filter((subject) => !isDropped(`blocked=${subject}`)) ?? []
   const times = [issuedAfter, isDropped(`issuedAfter=${before.issuedAfter}`) ? undefined : before.issuedAfter]
   return {
     ...kept,
     ...fields,
-    blocked: [...new Set([...stillBlocked, ...blocked])],
+    blocked: blockedAfter(before.blocked, blocked, isDropped),
     issuedAfter: times
       .filter((time) => time !== undefined)
       .sort()
       .at(-1),
   } as IssuerBody
+}
+
+/** The inventory has a field for each subject that the file blocks. */
+function blockFields(subjects: readonly string[] = []): string[] {
+  return subjects.map((subject) => `blocked=${subject}`)
+}
+
+/** Adds the declared blocks, and lifts only those that the file has declared before. */
+function blockedAfter(
+  before: readonly string[] | undefined,
+  declared: readonly string[],
+  isDropped: (field: string) => boolean,
+): string[] {
+  const kept = before?.filter((subject) => !blockFields([subject]).some(isDropped)) ?? []
+  return [...new Set([...kept, ...declared])]
 }
 
 /** An issuer as a broker shows it after storing it. The broker discovers the login's URLs, and drops the unused members of keys. */
@@ -140,10 +154,10 @@ export async function keySteps(planning: Planning, keys: Section<DeclaredKey>): 
   const existing = await listApiKeys(cluster)
   const isOwn = ({ id }: Schemas['ApiKey']) => caller.principal === `api-key:${id}`
   const steps = file.entries(['apiKeys'], keys).flatMap(([name, declared, path]): PlannedStep[] => {
-    const isDropped = planning.inventory.declare(
-      { kind: 'api-key', name },
-      Object.keys(declared.limits ?? {}),
-    )
+    const isDropped = planning.inventory.declare({ kind: 'api-key', name }, [
+      ...Object.keys(declared.limits ?? {}),
+      ...blockFields(declared.blocked),
+    ])
     const named = existing.filter((key) => (name === ANONYMOUS ? key.id : key.name) === name)
     // An expired key counts only if there is no other, so that a key is never created twice.
     const current = named.every(isExpired) ? named : named.filter((key) => !isExpired(key))
@@ -214,9 +228,9 @@ function keyCreation(
 /** A key keeps its expiry if the file has none, so that a temporary key never becomes a lasting one by omission. */
 function keyChange(
   key: Schemas['ApiKey'],
-  entry: DeclaredKey,
+  { blocked = [], ...entry }: DeclaredKey,
   path: EntryPath,
-  isDropped: (limit: string) => boolean,
+  isDropped: (field: string) => boolean,
 ): PlannedStep[] {
   // A cluster begins with limits for anonymous callers, which protect it.
   const dropped = key.id === ANONYMOUS ? [] : Object.keys(key.limits).filter(isDropped)
@@ -226,14 +240,26 @@ function keyChange(
     limits: limits ?? {},
     expiresAt,
   })
-  const changes = fieldChanges(compared(key), compared(declared))
+  const blocks = fieldChanges(
+    { blocked: key.blocked ?? [] },
+    { blocked: blockedAfter(key.blocked, blocked, isDropped) },
+  )
+  const changes = [...fieldChanges(compared(key), compared(declared)), ...blocks]
   if (changes.length === 0) return []
   const removed = Object.fromEntries(dropped.map((name) => [name, null]))
   const request = {
     params: { path: { apiKey: key.id } },
     body: { ...declared, limits: { ...removed, ...entry.limits } },
   }
-  const run: PlannedStep['run'] = ({ api }) => dataOf(api.PATCH(KEY, request))
+  const run: PlannedStep['run'] = async ({ api }) => {
+    if (blocks.length === 0) return dataOf(api.PATCH(KEY, request))
+    // The request replaces the whole list, so it must include the blocks that were added since the plan was made.
+    const { data, response } = await api.GET(KEY, { params: request.params })
+    const body = { ...request.body, blocked: blockedAfter(data!.blocked, blocked, isDropped) }
+    return dataOf(
+      api.PATCH(KEY, { ...request, body, headers: { 'if-match': response.headers.get('etag') ?? '*' } }),
+    )
+  }
   return [{ action: 'change', kind: 'api-key', name: key.name, id: key.id, path, changes, run }]
 }
 

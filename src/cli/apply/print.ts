@@ -164,6 +164,7 @@ async function accessSections(cluster: ClusterClient, omit: OmitEntry) {
     const named = withExpired.filter((key) => !isExpired(key))
     if (named.length === 0) return omit({ kind: 'api-key', name }, 'A file cannot create an expired key.')
     const { grants, limits, expiresAt } = named[0]!
+    const blocked = [...new Set(named.flatMap((key) => key.blocked ?? []))]
     if (areAlike(named))
       return [
         [
@@ -171,6 +172,7 @@ async function accessSections(cluster: ClusterClient, omit: OmitEntry) {
           {
             grants,
             limits: beyondDefaults(limits, {}),
+            blocked: blocked.length === 0 ? undefined : blocked,
             expiresAt: named.length === 1 ? expiresAt : undefined,
           },
         ] as const,

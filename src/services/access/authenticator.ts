@@ -9,6 +9,7 @@ import { ANONYMOUS, CLUSTER_SECRET, UnknownCredentials, type Identity, type Prin
 import { principalOf, rightsUnder } from './rules.ts'
 import { isScramProven, type ScramProof } from './scram.ts'
 import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
+import { subjectShare } from './subjects.ts'
 import {
   LOGIN_LENGTH_MAX,
   SECRET_TOKEN_MS_MAX,
@@ -131,9 +132,11 @@ export class Authenticator {
     if (identity.kind === 'jwt') return this.#ofIssued(identity)
     if (identity.kind === 'cluster-secret')
       return { id: CLUSTER_SECRET, name: CLUSTER_SECRET, identity, grants: ADMIN, limits: {}, expiresAtMs }
-    const key = this.#ofKey(this.#existingKey(identity.keyId))
+    const stored = this.#existingKey(identity.keyId)
+    const key = this.#ofKey(stored)
     return {
       ...key,
+      ...(identity.subject !== undefined && subjectShare(stored, identity.subject, identity.limits)),
       name: identity.subject === undefined ? key.name : `${key.name}/${identity.subject}`,
       identity,
       grants: identity.grants === undefined ? key.grants : intersect(identity.grants, key.grants),
@@ -147,7 +150,10 @@ export class Authenticator {
     if (id === ANONYMOUS) return this.#anonymous(false)
     const name = group.slice(group.indexOf(':') + 1)
     try {
-      if (matched === undefined) return this.#ofKey(this.#existingKey(name))
+      if (matched === undefined) {
+        const key = this.#existingKey(name)
+        return subject === '' ? this.#ofKey(key) : { ...this.#ofKey(key), ...subjectShare(key, subject) }
+      }
       const issuer = this.#options
         .credentials()
         .issuers()

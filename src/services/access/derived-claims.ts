@@ -1,7 +1,7 @@
-import { SynodError } from '../../base/errors.ts'
+import { invalidField, SynodError } from '../../base/errors.ts'
 import { covers, type Grant } from './grants.ts'
 import type { Issuer } from './issuers.ts'
-import type { Principal } from './principal.ts'
+import type { Principal, SubjectLimits } from './principal.ts'
 import { refusal } from './requirements.ts'
 import { neededValues } from './rules.ts'
 import { LOGIN_MS, type TokenClaims } from './tokens.ts'
@@ -9,18 +9,24 @@ import { LOGIN_MS, type TokenClaims } from './tokens.ts'
 export interface TokenSpec {
   readonly grants: readonly Grant[] | undefined
   readonly subject: string | undefined
+  readonly limits?: SubjectLimits | undefined
   readonly expiresInMs: number
 }
 
-/** The claims of a token that a key or a login asks for. Errors: 'forbidden'. */
+/** The claims of a token that a key or a login asks for. Errors: 'forbidden', 'invalid-field'. */
 export function tokenClaims(principal: Principal, spec: TokenSpec, nowMs: number): TokenClaims {
   const { identity } = principal
-  const { grants, subject, expiresInMs } = spec
+  const { grants, subject, limits, expiresInMs } = spec
   const missing = grants?.filter((grant) => !covers(principal.grants, grant)) ?? []
   if (missing.length > 0) throw refusal(principal, missing)
   if (identity.kind === 'key') {
+    if (limits !== undefined && subject === undefined)
+      throw invalidField(
+        'The token has `limits`, but no `subject` to count them for.',
+        'Set `subject` to the id of your user. All tokens of one subject share its limits.',
+      )
     const expiresAtMs = expiryOf(principal, nowMs + expiresInMs)
-    return { kind: 'token', keyId: identity.keyId, subject, grants, expiresAtMs }
+    return { kind: 'token', keyId: identity.keyId, subject, grants, limits, expiresAtMs }
   }
   if (!('isLogin' in identity) || identity.isLogin !== true)
     throw new SynodError('forbidden', 'Only an API key or a login can create tokens.', {
@@ -29,6 +35,10 @@ export function tokenClaims(principal: Principal, spec: TokenSpec, nowMs: number
   if (subject !== undefined && subject !== identity.subject)
     throw new SynodError('forbidden', 'A login cannot create a token for another subject.', {
       hint: 'Leave out `subject`.',
+    })
+  if (limits !== undefined)
+    throw new SynodError('forbidden', 'A login cannot choose the limits of a token.', {
+      hint: 'Leave out `limits`. The token gets those of the login.',
     })
   const expiresAtMs = expiryOf(principal, nowMs + Math.min(expiresInMs, LOGIN_MS.token))
   return { ...identity, isLogin: undefined, grants: grants ?? identity.grants, expiresAtMs }

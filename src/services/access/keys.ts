@@ -20,6 +20,8 @@ export interface KeySpec {
   readonly name: string
   readonly grants: readonly Grant[]
   readonly limits: Limits
+  /** The subjects whose tokens are rejected. */
+  readonly blocked?: readonly string[] | undefined
   readonly expiresAtMs?: number | undefined
 }
 
@@ -40,6 +42,7 @@ export interface KeyChange {
   readonly name?: string | undefined
   readonly grants?: readonly Grant[] | undefined
   readonly limits?: { readonly [Name in keyof Limits]?: number | null | undefined } | undefined
+  readonly blocked?: readonly string[] | undefined
   readonly expiresAtMs?: number | null | undefined
 }
 

@@ -30,7 +30,7 @@ export function keyOwner(keyId: string): Owner {
   return { id: `api-key:${keyId}`, group: `api-key:${keyId}` }
 }
 
-export type OwnerRights = Pick<Principal, 'grants' | 'limits'>
+export type OwnerRights = Pick<Principal, 'grants' | 'limits' | 'share'>
 
 /** The part of access control that services need to work on an owner's behalf. */
 export interface Owners {

@@ -25,6 +25,9 @@ export interface Limits {
   readonly partitions?: number | undefined
 }
 
+/** The limits that a token can set for its subject. */
+export type SubjectLimits = Omit<Limits, 'partitions'>
+
 /**
  * The facts that a verified credential has established. It is plain JSON and contains no secret, so it can be kept for the life of a
  * connection, or sent to another broker. The grants follow from it and the current metadata.
@@ -41,6 +44,7 @@ export type Identity =
       readonly subject?: string | undefined
       /** Narrows the grants of the key. */
       readonly grants?: readonly Grant[] | undefined
+      readonly limits?: SubjectLimits | undefined
       readonly expiresAtMs: number
       /** The token is the content of a login cookie. */
       readonly isLogin?: true | undefined
@@ -58,6 +62,8 @@ export interface Principal {
   readonly identity: Identity
   readonly grants: readonly Grant[]
   readonly limits: Limits
+  /** For the subject of a token: `limits` are its own, and are counted under `id`. Those of its API key apply as well. */
+  readonly share?: { readonly id: string; readonly keyLimits: Limits } | undefined
   readonly expiresAtMs?: number | undefined
   /** The version of the issuer whose rules gave these grants. */
   readonly issuer?: { readonly name: string; readonly version: string }

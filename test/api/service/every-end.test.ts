@@ -145,6 +145,43 @@ const CASES: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await readAll(scene, { until }).expect('invalid-cursor')
   },
 
+  async 'until=tombstone ends a read of one key, wherever it starts'(scene) {
+    const wanted = { selection: { keys: ['a'] }, until: 'tombstone' }
+    await put(scene, 'ab')
+    const waiting = readAll(scene, wanted)
+    await allWait(scene)
+    const records = [
+      { key: 'b' },
+      { key: 'a', text: 'x' },
+      { key: 'a' },
+      { key: 'b' },
+      { key: 'a', text: 'late' },
+    ]
+    const terms = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
+    await scene.log.append({
+      topic: scene.topic,
+      partition: 0,
+      ...terms,
+      records: records.map(({ key, text }) => ({
+        ...textRecord(text ?? ''),
+        key,
+        ...(text === undefined && { form: 'tombstone' as const }),
+      })),
+    })
+    await waiting.expect(0, 3, 'until')
+    await readAll(scene, { ...wanted, from: '3' }).expect(3, 'until')
+    for (const from of ['4', '5', '6']) await readAll(scene, { ...wanted, from }).expect('until')
+    await setClosed(scene, true)
+    await readAll(scene, { ...wanted, selection: { keys: ['c'] } }).expect('closed')
+    for (const selection of [
+      {},
+      { keys: ['a', 'b'] },
+      { keys: ['a'], keyPrefixes: ['b'] },
+      { keys: ['a'], filter: 'x' },
+    ])
+      await readAll(scene, { ...wanted, selection }).expect('invalid-parameter')
+  },
+
   async 'an EventSource keeps its end when it reconnects, and is stopped after it'(scene) {
     const get = (id = '') =>
       fetch(`${scene.url}/v1/topics/${scene.topic.name}/events?until=latest`, {

@@ -63,10 +63,13 @@ topics:
 issuers:
   corp: { kind: certificate, rules: [], blocked: [former] }
 apiKeys:
-  shop: { grants: [observe], limits: { requestsPerSecond: 50 } }`
+  shop: { grants: [observe], limits: { requestsPerSecond: 50 }, blocked: [former] }`
     await stepsOf(text)
     const { id } = (await must('GET', 'api-keys')).items.find(({ name }: { name: string }) => name === 'shop')
     await must('PATCH', `api-keys/${id}`, { limits: { readBytesPerSecond: 100_000 } })
+    const set = (...flags: string[]) => runHere(['api-key', 'set', 'shop', '--url', url, ...flags], env)
+    await set('--block', 'thief', '--block', 'ada')
+    await set('--unblock', 'ada')
     await must('PATCH', 'topics/orders', { config: { retentionMs: 1e12 } })
     await must('PATCH', 'topics/orders/groups/mailer', { config: { retryMs: 7 } })
     await must('PUT', 'topics/orders/webhooks/shop', { url: RECEIVER, headers: { A: 'b' } })
@@ -87,6 +90,7 @@ apiKeys:
     assert.equal((await must('GET', 'topics/orders')).config.retentionMs, 1e12)
     assert.deepEqual((await must('GET', `api-keys/${id}`)).limits, { readBytesPerSecond: 100_000 })
     assert.deepEqual((await must('GET', 'issuers/corp')).blocked, ['thief'])
+    assert.deepEqual((await must('GET', `api-keys/${id}`)).blocked, ['thief'])
   })
 
   await t.test(

@@ -51,6 +51,29 @@ test('a debt lasts as long as retryAfterMs says', () => {
   meterOf('a').check('readBytesPerSecond')
 })
 
+test('a subject’s debt reaches its API key as it is paid off, and no other token clears it', () => {
+  const { clock, usage } = scene({})
+  const rate = 'readBytesPerSecond'
+  const meterOf = (id: string, limits: Limits, keyLimits: Limits) =>
+    new Meter(usage, { ...UNKNOWN_CALLER, id: 'key', limits, share: { id, keyLimits } }, '')
+  const subject = (id: string) => meterOf(id, { [rate]: 250 }, { [rate]: 1_000 })
+  const wait = () => {
+    for (let second = 0; second < 60; second++) {
+      clock.advance(1_000)
+      usage.sweep()
+    }
+  }
+  subject('eve').pay(rate, 1e6)
+  subject('ada').check(rate)
+  meterOf('eve', { requestsPerSecond: 1 }, {}).admitRequest()
+  wait()
+  subject('ada').check(rate)
+  assert.throws(() => subject('eve').check(rate), /limit of 250/)
+  for (const id of 'abcde') subject(id).pay(rate, 1e6)
+  wait()
+  assert.throws(() => subject('ada').check(rate), /The API key of .* limit of 1000/)
+})
+
 test('a caller without limits reads no clock and needs no memory', (t) => {
   const { clock, usage, meterOf } = scene({})
   const nowMs = t.mock.method(clock, 'nowMs')

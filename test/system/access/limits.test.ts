@@ -34,7 +34,7 @@ test('limits in a cluster of three brokers', async (t) => {
       (await as(key, 'GET /v1/whoami')).body['remaining'] as Record<string, number>
     const stored = async () =>
       ((await as(admin, `GET ${topic}/records?from=earliest`)).body['records'] as unknown[]).length
-    return { name, topic, key, produce, alter, remaining, stored }
+    return { id, name, topic, key, produce, alter, remaining, stored }
   }
   /** Waits until the limit has paused streams a few more times. So a record that has not arrived by then is held back. */
   async function paused(limit: string): Promise<void> {
@@ -79,6 +79,61 @@ test('limits in a cluster of three brokers', async (t) => {
       await receives(unsent, 'rate-limited')
       assert.deepEqual(await remaining(), { produceBytes: 0 })
       assert.equal(await stored(), 1)
+    },
+  )
+
+  const tokenOf = async (key: string, subject: string, limits?: object) =>
+    String((await as(key, 'POST /v1/tokens', { body: { subject, limits } })).body['token'])
+
+  await t.test('one subject leaves room for the others, with limits of its own or without', async () => {
+    for (const limits of [undefined, { streams: 1, produceBytesPerSecond: 1 }]) {
+      const { topic, key, produce } = await scene({ streams: limits ? 100 : 4, produceBytesPerSecond: 20 })
+      const fresh = (subject: string) => tokenOf(key, subject, limits)
+      for (const subject of ['eve', 'ada']) {
+        assert.equal((await produce('huge', await fresh(subject))).status, 201)
+        assertLimited(await produce('more', await fresh(subject)), 'produceBytesPerSecond')
+        await receives(openHttp(t, `GET ${url}${topic}/events`, bearer(await fresh(subject))), 'id:')
+        const { ticket } = (await as(await fresh(subject), 'POST /v1/tickets')).body
+        await receives(openHttp(t, `GET ${url}${topic}/events?ticket=${String(ticket)}`, {}), 'rate-limited')
+      }
+    }
+  })
+
+  await t.test(
+    'a subject’s rejected requests cost its key nothing, and a login keeps its limits',
+    async () => {
+      const { key } = await scene({ requestsPerSecond: 4 })
+      const limits = { requestsPerSecond: 1, streams: 2 }
+      assert.equal((await as(key, 'POST /v1/tokens', { body: { limits } })).body['code'], 'invalid-field')
+      const eve = await tokenOf(key, 'eve', limits)
+      const login = /synod_token_[^;]+/.exec((await as(eve, 'POST /v1/login')).headers.get('set-cookie')!)![0]
+      assert.equal((await as(login, 'POST /v1/tokens', { body: { limits: {} } })).status, 403)
+      assert.deepEqual((await as(await tokenOf(login, 'eve'), 'GET /v1/whoami')).body['limits'], limits)
+      const burst = await Promise.all(Array.from({ length: 40 }, () => as(eve, 'GET /v1/topics')))
+      assert.ok(burst.some(({ status }) => status === 429))
+      assert.equal((await as(await tokenOf(key, 'ada'), 'GET /v1/topics')).status, 200)
+    },
+  )
+
+  await t.test(
+    'a blocked subject loses its connections and schedules, and the others keep theirs',
+    async () => {
+      const { id, topic, key, produce, alter } = await scene({})
+      const [ada, eve] = [await tokenOf(key, 'ada'), await tokenOf(key, 'eve')]
+      const feeds = [ada, eve].map((token) => openHttp(t, `GET ${url}${topic}/events`, bearer(token)))
+      for (const feed of feeds) await receives(feed, 'id:')
+      await within(20_000, async () =>
+        assert.ok((await as(eve, `POST ${topic}/records?delay=1h`, { body: 'x' })).status < 300),
+      )
+      await as(admin, `PATCH /v1/api-keys/${id}`, { body: { blocked: ['eve'] } })
+      await receives(feeds[1]!, 'has blocked')
+      assert.match(JSON.stringify((await as(admin, `GET ${topic}/schedules`)).body), /has blocked/)
+      await alter({ streams: 100 })
+      assert.equal((await produce('refused', eve)).status, 401)
+      await produce('welcome', ada)
+      await receives(feeds[0]!, 'welcome')
+      await as(admin, `PATCH /v1/api-keys/${id}`, { body: { blocked: [] } })
+      assert.equal((await produce('again', eve)).status, 201)
     },
   )
 

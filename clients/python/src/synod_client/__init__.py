@@ -17,6 +17,7 @@ from .subscription import BatchSubscription, Subscription
 from .table import Table
 from .trace import in_trace_of
 from .values import LatestValue, ValueReceipt, Values
+from .writer import Writer
 
 __all__ = [
     "Batch",
@@ -47,5 +48,6 @@ __all__ = [
     "Token",
     "ValueReceipt",
     "Values",
+    "Writer",
     "in_trace_of",
 ]

@@ -29,6 +29,7 @@ from .subscription import BatchSubscription, OnInvalid, Subscription
 from .table import OnChange, Table
 from .transaction import transact
 from .values import Values, erase_keys
+from .writer import Writer, Writers
 
 _TRY_TIMEOUT = 10.0
 
@@ -70,6 +71,7 @@ class SynodClient(GroupCalls):
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
         super().__init__(Brokers(urls, self._http, try_timeout, access))
         self._shared = SharedRequests(self._brokers)
+        self._writers = Writers(self._brokers)
 
     async def __aenter__(self) -> Self:
         return self
@@ -328,7 +330,8 @@ class SynodClient(GroupCalls):
         """
         Follows the topic: see Subscription. `start`: 'earliest', 'latest', '-10',
         '2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
-        to resume after; takes precedence over `start`. `until`: where to end (exclusive), in the text forms of `start`.
+        to resume after; takes precedence over `start`. `until`: where to end (exclusive), in the text forms of `start`,
+        or 'tombstone' with a selection of one key.
         `model`: a dataclass or a pydantic model, of which each `value` is then an instance. A value that does not fit raises
         InvalidValue, or is skipped after `on_invalid` has got that error.
 
@@ -382,6 +385,17 @@ class SynodClient(GroupCalls):
         """Gets, puts, deletes and lists the latest values of a topic's keys. `timeout`: seconds for each request."""
         return Values(self._brokers, topic, timeout)
 
+    def writer(self, topic: str, key: Key, *, timeout: float = CALL_TIMEOUT) -> Writer:
+        """
+        Writes a short stream, such as an LLM's answer, to an unused key of a topic with `keyIndex`. Read it with
+        `until="tombstone"`. `timeout`: seconds for each request with its retries. Close the writer before the client.
+
+        >>> writer = client.writer("answers", "answer-17")
+        >>> writer.write(NewRecord.text("Hello"))
+        >>> await writer.close()
+        """
+        return self._writers.open(topic, key, timeout)
+
     def table(self, topic: str, *, key_prefix: str | None = None, on_change: OnChange | None = None) -> Table:
         """See Table. After each change since it was loaded, `on_change` gets the key and its record, or None if it is gone."""
         return Table(self._brokers, topic, self.values(topic), key_prefix, on_change)
@@ -398,6 +412,7 @@ class SynodClient(GroupCalls):
         *,
         grants: Sequence[str] | None = None,
         subject: str | None = None,
+        limits: Mapping[str, int] | None = None,
         expires_in: float | None = None,
         timeout: float = CALL_TIMEOUT,
         max_tries: int | None = None,
@@ -405,9 +420,16 @@ class SynodClient(GroupCalls):
         """
         Creates a short-lived token from the client's API key. `grants`: a subset of the API key's grants, such as 'read:orders'
         (default: all of them). `subject` names the token's user in the audit log. `expires_in`: seconds (default: an hour).
+        `limits`: those of the subject at each broker: 'requestsPerSecond', 'produceBytesPerSecond', 'readBytesPerSecond' and
+        'streams' (default: a quarter of each limit of the API key).
         """
         expires_in_ms = None if expires_in is None else round(expires_in * 1_000)
-        wanted = {"grants": grants, "subject": subject, "expiresInMs": expires_in_ms}
+        wanted = {
+            "grants": grants,
+            "subject": subject,
+            "limits": dict(limits) if limits else None,
+            "expiresInMs": expires_in_ms,
+        }
         answer = await self._brokers.request(
             "POST",
             "/v1/tokens",

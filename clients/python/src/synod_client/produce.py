@@ -48,14 +48,12 @@ class Produce:
 
     async def run(self, idempotency_key: str | None, from_record: GroupRecord | None) -> Sequence[Receipt]:
         if from_record is None:
-            return await self._send({"idempotency-key": idempotency_key or secrets.token_hex(16)})
+            return await self.send({"idempotency-key": idempotency_key or secrets.token_hex(16)})
         if idempotency_key is not None:
             raise ValueError("Pass either `from_record` or `idempotency_key`, not both.")
-        return await produce_once(
-            from_record, self.topic, self.payload, self.payload.record_count, self._send
-        )
+        return await produce_once(from_record, self.topic, self.payload, self.payload.record_count, self.send)
 
-    async def _send(self, identity: Mapping[str, str]) -> Sequence[Receipt]:
+    async def send(self, identity: Mapping[str, str]) -> Sequence[Receipt]:
         headers = {**self.payload.headers, **identity}
         if self.expected_offset is not None:
             headers["expected-offset"] = str(self.expected_offset)

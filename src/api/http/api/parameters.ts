@@ -124,7 +124,8 @@ export const until = z
   .openapi({
     description:
       'The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read ' +
-      'starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.',
+      'starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. ' +
+      '`tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.',
   })
 
 export const partition = integerParameter('Read only this partition.', { min: 0, max: 99_999 })

@@ -182,9 +182,9 @@ export const recordInputSchema = z
     priority: count(PRIORITY_DOC, { max: 99_999 }).optional(),
     timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
     expectedKeyOffset: count(
-      'Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records ' +
+      'Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records ' +
         'of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.',
-      { min: -1 },
+      { min: -2 },
     ).optional(),
     ifMatch: z
       .string()
@@ -266,7 +266,7 @@ export const fixedUntilSchema = z
   .string()
   .optional()
   .describe(
-    'The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.',
+    'The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.',
   )
 
 export const pageSchema = z

@@ -4,7 +4,7 @@ import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { parseTimestamp } from '../../../base/time/timestamp.ts'
-import { NO_VALUE } from '../../../services/log/port/keys.ts'
+import { UNWRITTEN } from '../../../services/log/port/keys.ts'
 import {
   CONTENT_TYPE_BYTES_MAX,
   isFieldGiven,
@@ -216,11 +216,11 @@ function expectedOf(record: JsonObject, key: RecordDraft['key'], pointer: string
     if (condition !== undefined) return condition
     throw makeError('`ifMatch` is not one strong ETag.', 'Send the ETag as you got it, with its quotes.')
   }
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= NO_VALUE)
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= UNWRITTEN)
     return { expected: value }
   throw makeError(
     `${JSON.stringify(value).slice(0, 40)} is not an offset.`,
-    'Give the offset of the key’s latest record, or -1 for a key without a value.',
+    'Give the offset of the key’s latest record, -1 for a key without a value, or -2 for a key without any record.',
   )
 }
 

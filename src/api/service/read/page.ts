@@ -21,6 +21,7 @@ import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
 import type { StartPlan } from '../../../services/log/port/plain-from.ts'
 import { resolveEnds, type FreshnessOf, type ReadTarget } from './start.ts'
+import { followsTombstone, UNTIL_TOMBSTONE } from './tombstone.ts'
 
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
 export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
@@ -126,6 +127,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   #end: ReadEnd | undefined
   /** The topic at the latest `findFinalEnd`, if it was closed. */
   #closed: Topic | undefined
+  #isAtTombstone = false
 
   constructor(caller: Caller, target: ReadTarget, request: PageRequest<Item>) {
     super(request)
@@ -152,6 +154,11 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     this.#end = new ReadEnd(await resolveEnds(this.#caller, this.#target, this.#request.freshnessOf))
   }
 
+  /** For `until=tombstone`: ends the page at once if it starts after the tombstone. */
+  async findTombstoneBefore(positions: ReadonlyMap<number, number>): Promise<void> {
+    this.#isAtTombstone = await followsTombstone(this.#caller, this.#target, positions)
+  }
+
   /** If the topic is closed by now, looks up its final ends. Returns a promise only then. */
   findFinalEnd(): Promise<unknown> | undefined {
     const { plan, until, isWholeTopic, keyPartitions } = this.#target
@@ -174,6 +181,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   }
 
   endAt(positions: ReadonlyMap<number, number>): EndReason | undefined {
+    if (this.#isAtTombstone) return 'until'
     return this.#end?.reasonAt((partition) => positions.get(partition) ?? 0)
   }
 
@@ -205,6 +213,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
 
   /** Waits for the read scheduler, adds the records that fit, and returns the next offset. `extraBytes` adds to the scheduling cost. */
   async fill({ partition, fromOffset, result }: PartitionRead, extraBytes = 0): Promise<number> {
+    if (this.#isAtTombstone) return fromOffset
     const untilOffset = this.#end?.named?.get(partition) ?? Infinity
     const { encode } = this.#request
     const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes)
@@ -214,6 +223,8 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     for (const batch of result.batches)
       for (const record of batch.records) {
         if (record.offset < fromOffset) continue
+        this.#isAtTombstone = this.#target.endsAtTombstone === true && record.form === 'tombstone'
+        if (this.#isAtTombstone) return record.offset
         if (record.offset >= untilOffset || this.isFull || !this.add(encode(partition, record)))
           return upTo(record.offset)
       }
@@ -261,7 +272,10 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
     if (pollsInVain && this.#caller.service.isolation.isCutOffFrom(topic, positions.keys()))
       throw brokerCutOff()
     const named = this.#end?.named
-    const until = named && fixedUntil(topic, this.#target, named)
+    const until =
+      this.#target.endsAtTombstone === true
+        ? UNTIL_TOMBSTONE
+        : named && fixedUntil(topic, this.#target, named)
     return {
       items: this.items,
       upToDate: upToDate || end !== undefined,
@@ -350,6 +364,8 @@ export async function readPartitionPage<Item extends Encoded>(
   const freshness = request.freshnessOf(partition)
   const fromOffset =
     start.kind === 'offset' ? start.offset : await page.search.offsetOf(partition, start, freshness)
+  const positions = new Map([[partition, fromOffset]])
+  if (target.endsAtTombstone === true) await page.findTombstoneBefore(positions)
   const untilOffset = page.end?.named?.get(partition) ?? Infinity
   const closing = page.findFinalEnd()
   if (closing !== undefined) await closing
@@ -361,7 +377,7 @@ export async function readPartitionPage<Item extends Encoded>(
       caller.checkConnected()
       return read(0)
     })
-  const waits = request.waitMs > 0 && page.end?.reasonAt(() => fromOffset) === undefined
+  const waits = request.waitMs > 0 && page.endAt(positions) === undefined
   const claim = selection && caller.account.take('readers', readerCost(1, selection))
   let result: ReadResult
   try {
@@ -377,7 +393,7 @@ export async function readPartitionPage<Item extends Encoded>(
   const isFixed = start.kind === 'offset' && until?.get(partition)?.kind === 'offset'
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
   const upToDate = nextOffset >= Math.min(untilOffset, knownEnd(result))
-  const positions = new Map([[partition, nextOffset]])
+  positions.set(partition, nextOffset)
   const confirming = page.confirmEnd(positions)
   if (confirming !== undefined) await confirming
   // An immutable page says nothing that could change, such as whether the topic is closed.

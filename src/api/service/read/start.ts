@@ -15,6 +15,7 @@ import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { isCursor, type StartPlan } from '../../../services/log/port/plain-from.ts'
 import { cursorIn, fromCursor, parseFrom, parseUntil } from './start-position.ts'
+import { checkUntilTombstone, followsTombstone, UNTIL_TOMBSTONE } from './tombstone.ts'
 
 /** How long to retry resolving a start position: as long as a write waits for a leader. The client can then try another broker. */
 const RETRY_FOR_MS = 1_500
@@ -32,7 +33,7 @@ export interface TargetRequest {
   readonly from: string | undefined
   /** The default for `from`. With `until`, a read begins at its far end instead. */
   readonly fallback: 'earliest' | 'latest'
-  /** The end position (exclusive), in the forms of `from`. */
+  /** The end position (exclusive), in the forms of `from`, or `tombstone`. */
   readonly until?: string | undefined
   readonly isBackward?: boolean | undefined
   /** The selection as the caller sent it. */
@@ -45,6 +46,8 @@ export interface ReadTarget extends ReadScope {
   readonly plan: StartPlan
   /** Where the read ends in each partition, if it has named an end. */
   readonly until?: StartPlan | undefined
+  /** The read ends at the tombstone of its one key instead. */
+  readonly endsAtTombstone?: boolean | undefined
   /** The cursor that the start positions come from, if any. */
   readonly cursor: Cursor | undefined
   /** Every read of this target returns only the records that match. */
@@ -61,6 +64,10 @@ export interface ReadStart extends ReadScope, Pick<ReadTarget, 'topic' | 'select
   /** The next offset of each partition. */
   readonly positions: ReadonlyMap<number, number>
   readonly ends?: Ends | undefined
+  /** Where the tombstone lies, for a read that ends at it. */
+  readonly tombstone?: 'ahead' | 'behind' | undefined
+  /** For such a read: the partitions that it starts at `earliest`. */
+  readonly fromEarliest?: readonly number[] | undefined
   readonly reset?: ReadReset | undefined
   /** The search for the last N matches has reached its bounds, so the subscription begins with fewer. */
   readonly olderMayExist?: true | undefined
@@ -70,6 +77,8 @@ export interface ReadStart extends ReadScope, Pick<ReadTarget, 'topic' | 'select
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
   const { topicName, from, isBackward = false } = request
   const selection = allowedSelection(caller, topicName, request.selection)
+  const endsAtTombstone = request.until === UNTIL_TOMBSTONE
+  if (endsAtTombstone) checkUntilTombstone(isBackward, selection)
   const highest = request.partitions?.reduce((a, b) => Math.max(a, b), 0) ?? 0
   let topic = await findTopicWith(caller, topicName, highest)
   const cursor = cursorIn(from)
@@ -92,7 +101,7 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
     unread: first,
   })
   const until =
-    request.until === undefined
+    request.until === undefined || endsAtTombstone
       ? undefined
       : parseUntil(request.until, { topic, partitions, nowMs, fallback: last })
   const isWholeTopic = named === undefined
@@ -102,7 +111,7 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
   const plan = keyPartitions?.narrow(start) ?? start
   const end = until && (keyPartitions?.narrow(until) ?? until)
   caller.meter.payPartitions(plan.size + (end?.size ?? 0))
-  return { topic, plan, until: end, isWholeTopic, keyPartitions, cursor, selection }
+  return { topic, plan, until: end, endsAtTombstone, isWholeTopic, keyPartitions, cursor, selection }
 }
 
 /**
@@ -120,7 +129,7 @@ export async function resolveStart(
   const ends = target.until && (await resolveEnds(caller, target, freshnessOf))
   const search = new PositionSearch(caller, topic, selection)
   const positions = await resolvePlan(caller, { ...target, search }, freshnessOf, ends ?? true)
-  return {
+  return withTombstone(caller, target, {
     topic,
     isWholeTopic,
     keyPartitions,
@@ -128,7 +137,15 @@ export async function resolveStart(
     ends,
     positions,
     olderMayExist: search.olderMayExist,
-  }
+  })
+}
+
+async function withTombstone(caller: Caller, target: ReadTarget, start: ReadStart): Promise<ReadStart> {
+  if (target.endsAtTombstone !== true) return start
+  const look = () => followsTombstone(caller, target, start.positions)
+  const isBehind = await retryFor(RETRY_FOR_MS, caller.options.timers, look)
+  const fromEarliest = [...target.plan.keys()].filter((each) => target.plan.get(each)!.kind === 'earliest')
+  return { ...start, fromEarliest, tombstone: isBehind ? 'behind' : 'ahead' }
 }
 
 /** Resolves `until` to offsets, for an authorized caller. An offset may lie beyond the log: the read then waits for it. */
@@ -184,7 +201,7 @@ export async function resumeStart(
     positions.set(partition, offset)
     lost += Math.max(0, Math.min(offset, ends?.get(partition) ?? offset) - position.offset)
   }
-  return {
+  return withTombstone(caller, target, {
     topic,
     isWholeTopic,
     keyPartitions,
@@ -192,7 +209,7 @@ export async function resumeStart(
     positions,
     ends,
     reset: lost === 0 ? undefined : { reason: 'offset-trimmed', lost },
-  }
+  })
 }
 
 /**

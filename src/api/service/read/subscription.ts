@@ -10,6 +10,7 @@ import { cursorAt } from './history.ts'
 import { cursorContent, type ReadScope } from './key-partitions.ts'
 import { readNeed } from './key-readers.ts'
 import type { ReadStart } from './start.ts'
+import { beforeTombstone, UNTIL_TOMBSTONE } from './tombstone.ts'
 
 export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords' | 'isAssigned'> {
   /** Fail if no partition is readable for `UNREADABLE_MS_MAX`, for clients that would then try another broker. */
@@ -37,12 +38,18 @@ export class TopicSubscription {
   readonly #positions: Map<number, number>
   readonly #unwatch: () => void
   #follower: TopicFollower
+  #tombstone: ReadStart['tombstone']
+  /** The partitions that start at `earliest`, and have not returned a record yet. */
+  readonly #atEarliest: Set<number | undefined> | undefined
   #isStopped = false
 
   constructor(caller: Caller, start: ReadStart, options: SubscriptionOptions) {
     const { topic, isWholeTopic, keyPartitions, positions, selection, ends } = start
     this.#ends = ends
-    this.until = ends && fixedUntil(topic, start, ends)
+    this.#tombstone = start.tombstone
+    this.#atEarliest = start.fromEarliest && new Set(start.fromEarliest)
+    this.until =
+      start.tombstone !== undefined ? UNTIL_TOMBSTONE : ends && fixedUntil(topic, start, ends)
     this.#selection = selection
     this.#caller = caller
     this.#options = options
@@ -85,12 +92,12 @@ export class TopicSubscription {
 
   /** Why `next` has returned undefined. It is undefined after `stop`, so an interrupted subscription never seems complete. */
   get endReason(): EndReason | undefined {
-    return this.#follower.endReason
+    return this.#tombstone === 'behind' && !this.#isStopped ? 'until' : this.#follower.endReason
   }
 
   /** The next records of any partition, or undefined at the end or after `stop`. After 'offset-trimmed', `skipTrimmed` can continue. */
   next(): Promise<Chunk | undefined> {
-    return this.#follower.next()
+    return this.#tombstone === undefined ? this.#follower.next() : this.#nextBeforeTombstone()
   }
 
   /** Moves the subscriber's position in a partition forward. Call it once the records in this range have been sent. */
@@ -122,6 +129,24 @@ export class TopicSubscription {
 
   #offsetIn(partition: number): number {
     return this.#positions.get(partition) ?? this.#scope.keyPartitions?.carried.get(partition) ?? 0
+  }
+
+  async #nextBeforeTombstone(): Promise<Chunk | undefined> {
+    if (this.#tombstone === 'behind') return undefined
+    let chunk: Chunk | undefined
+    try {
+      chunk = await this.#follower.next()
+    } catch (error) {
+      // Retention can pass `earliest` before the first read. That must not fail a new stream, so start as a later reader would.
+      if (this.#atEarliest?.has(this.#follower.failedPartition) !== true) throw error
+      this.skipTrimmed(error)
+      return this.#nextBeforeTombstone()
+    }
+    if (chunk !== undefined && chunk.batches.length > 0) this.#atEarliest?.delete(chunk.partition)
+    const last = chunk && beforeTombstone(chunk)
+    if (last === undefined) return chunk
+    this.#tombstone = 'behind'
+    return last.nextOffset > last.fromOffset ? last : undefined
   }
 
   #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {

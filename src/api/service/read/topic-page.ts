@@ -32,6 +32,7 @@ export async function readTopicPage<Item extends Encoded>(
   const positions = new Map(
     await resolvePlan(caller, { topic, plan, search: page.search }, request.freshnessOf, false),
   )
+  if (target.endsAtTombstone === true) await page.findTombstoneBefore(positions)
   const first = cursor?.firstPartition ?? 0
   const round: Round = {
     topic,

@@ -70,6 +70,8 @@ interface AlterOptions extends KeyOptions {
   readonly name?: string
   readonly addGrant?: readonly string[]
   readonly removeGrant?: readonly string[]
+  readonly block?: readonly string[]
+  readonly unblock?: readonly string[]
 }
 
 const KEY_ARGUMENT = ['<key>', 'its id, or its name if that is unique'] as const
@@ -86,6 +88,7 @@ const NO_ADMINISTRATOR =
 interface TokenOptions extends ClientOptions {
   readonly grant?: string[]
   readonly subject?: string
+  readonly limit?: LimitChanges
   readonly expires?: number
 }
 
@@ -118,6 +121,8 @@ export function addKey(program: Command, output: Output): void {
     .addOption(grantOption('--remove-grant', 'remove a grant'))
     .option(...EXPIRES_OPTION)
     .addOption(limitOption())
+    .addOption(subjectOption('--block', 'reject the tokens of this subject, and end their connections'))
+    .addOption(subjectOption('--unblock', 'accept the tokens of this subject again'))
     .option('--name <name>', 'rename the API key')
     .addHelpText('after', GRANTS_HELP)
     .action((text: string, options: AlterOptions) => alter(text, options, output))
@@ -138,11 +143,12 @@ export function addToken(program: Command, output: Output): void {
   const token = program.command('token').description('create short-lived tokens')
   withClientOptions(token.command('create').description('create a token from the API key in SYNOD_API_KEY'))
     .addOption(grantOption('--grant', 'allow only this, instead of all that the API key allows'))
-    .option('--subject <name>', 'the user of the token, for the audit log')
+    .option('--subject <name>', 'the user of the token, for limits, blocking and the audit log')
+    .addOption(limitOption('a limit of the subject, such as streams=10'))
     .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationArgument)
     .addHelpText('after', TOKEN_HELP)
-    .action(async ({ cluster, json, grant: grants, subject, expires: expiresInMs }: TokenOptions) => {
-      const body = given({ grants, subject, expiresInMs })
+    .action(async ({ cluster, json, grant: grants, subject, limit, expires: expiresInMs }: TokenOptions) => {
+      const body = given({ grants, subject, limits: limit && chosenLimits(limit), expiresInMs })
       const created = await dataOf(cluster.api.POST('/v1/tokens', { body }))
       if (json === true) return output.line(JSON.stringify(created))
       output.note(`Created a token that expires at ${momentText(created.expiresAt)}.`)
@@ -156,7 +162,7 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
   const body = {
     name,
     grants,
-    limits: Object.fromEntries(Object.entries(limit).filter(([, value]) => value !== null)),
+    limits: chosenLimits(limit),
     ...(expires === 'never' ? {} : { expiresAt: expires }),
   }
   const created = await dataOf(cluster.api.POST('/v1/api-keys', { body }))
@@ -215,10 +221,14 @@ function ownerNameOf(key: Key): string {
 }
 
 async function alter(text: string, options: AlterOptions, output: Output): Promise<void> {
-  const { cluster, name, grant, addGrant, removeGrant, limit: limits, expires } = options
-  if ([name, grant, addGrant, removeGrant, limits, expires].every((value) => value === undefined))
+  const { cluster, name, grant, addGrant, removeGrant, limit: limits, expires, block, unblock } = options
+  if (
+    [name, grant, addGrant, removeGrant, limits, expires, block, unblock].every(
+      (value) => value === undefined,
+    )
+  )
     throw new CommandError(EXIT.usage, 'There is nothing to change.', {
-      hint: 'Use --grant, --add-grant, --remove-grant, --expires, --limit or --name.',
+      hint: 'Use --grant, --add-grant, --remove-grant, --expires, --limit, --block, --unblock or --name.',
     })
   const keys = await listApiKeys(cluster)
   const params = { path: { apiKey: findKey(keys, text).id } }
@@ -236,13 +246,23 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
     'content-type': 'application/merge-patch+json',
     'if-match': response.headers.get('etag') ?? '*',
   }
-  const body = given({ name, grants, limits, expiresAt: expires === 'never' ? null : expires })
+  const blocked = (block ?? unblock) && changedBlocks(before, options)
+  const body = given({ name, grants, limits, blocked, expiresAt: expires === 'never' ? null : expires })
   const key = await dataOf(cluster.api.PATCH('/v1/api-keys/{apiKey}', { params, headers, body }))
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Changed the API key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
   if (isLastAdministrator(before, keys) && !isAdministrator(key)) output.note(warningText(NO_ADMINISTRATOR))
   warnOfEndedWork(key.ended, ownerNameOf(key), output)
   warnIfBehind(key, 'still applies the old grants', output)
+}
+
+function changedBlocks({ name, blocked = [] }: Key, { block = [], unblock = [] }: AlterOptions): string[] {
+  const unknown = unblock.find((subject) => !blocked.includes(subject))
+  if (unknown !== undefined)
+    throw new CommandError(EXIT.refused, `The API key ${name} does not block ${unknown}.`, {
+      hint: `It blocks: ${blocked.join(' ') || 'no subject'}`,
+    })
+  return [...new Set([...blocked.filter((subject) => !unblock.includes(subject)), ...block])]
 }
 
 async function revoke(
@@ -296,6 +316,7 @@ function keyFields(key: Schemas['ApiKeyDetails']): Field[] {
   return [
     ['id', key.id],
     ...rightsFields(key),
+    ['blocked', key.blocked?.join(' ')],
     ['created', key.createdAt && momentText(key.createdAt)],
     ['last used', key.lastUsedAt && momentText(key.lastUsedAt)],
   ]
@@ -332,9 +353,18 @@ function grantOption(flag: string, description: string): Option {
   )
 }
 
-function limitOption(): Option {
-  const description = 'a limit, such as produceBytesPerSecond=1MiB or streams=none; can be repeated'
-  return new Option('--limit <name=value>', description).argParser(
+function subjectOption(flag: string, description: string): Option {
+  return new Option(`${flag} <subject>`, `${description}; can be repeated`).argParser(
+    (subject, before: readonly string[] | undefined) => [...(before ?? []), subject],
+  )
+}
+
+function chosenLimits(limits: LimitChanges): Schemas['Limits'] {
+  return Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null))
+}
+
+function limitOption(description = 'a limit, such as produceBytesPerSecond=1MiB or streams=none'): Option {
+  return new Option('--limit <name=value>', `${description}; can be repeated`).argParser(
     (text, before: LimitChanges | undefined) => {
       const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(text) ?? []
       const limit = value === 'none' ? null : parseAmount(name, value)

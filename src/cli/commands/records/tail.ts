@@ -47,7 +47,7 @@ export function addTail(program: Command, output: Output): void {
       )
       .option(
         '--until <position>',
-        'stop before this position, such as latest; --from then defaults to earliest',
+        'stop before this position, such as latest, or tombstone with one --key; --from then defaults to earliest',
       )
       .addOption(
         new Option('--newest <count>', 'print the newest records of the whole topic, and stop')

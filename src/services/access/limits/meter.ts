@@ -3,7 +3,7 @@ import { ANONYMOUS, groupOf, holderOf, UNKNOWN_CALLER, type Principal } from '..
 import { SynodError } from '../../../base/errors.ts'
 import { networkOf, type Holder } from '../../../base/pools/holder.ts'
 import { sleep } from '../../../base/time/clock.ts'
-import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
+import { BURST_SECONDS, type LimitAccount, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
 
 /** A slowed stream checks this often whether it has ended, or its limit was raised. */
 const PAUSE_MS_MAX = 500
@@ -54,11 +54,19 @@ export class Meter {
 
   /** Callers with the same id share their limits. The id of an anonymous caller is its address. */
   get callerId(): string {
-    const { id, isOpen } = this.principal
+    const { id, isOpen, share } = this.principal
+    if (share !== undefined) return share.id
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
   }
 
-  /** Identifies the caller for fair sharing of the write queue. All tokens and addresses of one API key share one turn there. */
+  /** The caller's own limits, and for the subject of a token also those of its API key. */
+  get #accounts(): readonly [own: LimitAccount, ...key: LimitAccount[]] {
+    const { id, limits, share } = this.principal
+    const own = { id: this.callerId, limits }
+    return share === undefined ? [own] : [own, { id, limits: share.keyLimits }]
+  }
+
+  /** Identifies the caller for fair sharing of the write queue. All addresses of one API key or subject share one turn there. */
   get writer(): Pick<Holder, 'group' | 'caller'> {
     return { group: groupOf(this.principal), caller: this.callerId }
   }
@@ -94,8 +102,10 @@ export class Meter {
   }
 
   pay(rate: Rate, amount: number): void {
-    const { limits } = this.principal
-    if (limits[rate] !== undefined) this.#usage.spent(this.callerId, limits)[rate] += amount
+    if (this.principal.limits[rate] === undefined) return
+    const [own, key] = this.#accounts
+    if (key?.limits[rate] === undefined) this.#usage.spent(own.id, own.limits)[rate] += amount
+    else this.#usage.spendShare(own, key, rate, amount)
   }
 
   /** Pays for a request that reads or writes this many partitions. */
@@ -136,25 +146,31 @@ export class Meter {
    */
   openStream(): () => void {
     const { callerId } = this
+    const accounts = this.#accounts
     if (this.#stream?.callerId !== callerId || this.#stream.holdCount === 0) {
       this.checkStreams()
-      this.#usage.addStreams(callerId, 1)
+      for (const { id } of accounts) this.#usage.addStreams(id, 1)
       this.#stream = { callerId, holdCount: 0 }
     }
     const stream = this.#stream
     stream.holdCount++
     return () => {
-      if (--stream.holdCount === 0) this.#usage.addStreams(callerId, -1)
+      if (--stream.holdCount === 0) for (const { id } of accounts) this.#usage.addStreams(id, -1)
     }
   }
 
   /** The tokens or streams that are left. Undefined without a limit. */
   left(name: LocalLimit): number | undefined {
-    const { limits } = this.principal
+    if (this.principal.limits[name] === undefined) return undefined
+    return Math.max(0, Math.floor(Math.min(...this.#accounts.map((each) => this.#balance(each, name)))))
+  }
+
+  /** What is left of one account's limit. A debt is negative. */
+  #balance({ id, limits }: LimitAccount, name: LocalLimit): number {
     const limit = limits[name]
-    if (limit === undefined) return undefined
-    if (name === 'streams') return Math.max(0, limit - this.#usage.streamCount(this.callerId))
-    return Math.max(0, Math.floor(limit * BURST_SECONDS - this.#usage.spent(this.callerId, limits)[name]))
+    if (limit === undefined) return Infinity
+    if (name === 'streams') return limit - this.#usage.streamCount(id)
+    return limit * BURST_SECONDS - this.#usage.spent(id, limits)[name]
   }
 
   async #pauseFor(waitMs: number, rate: Rate, isWanted: () => boolean): Promise<void> {
@@ -170,19 +186,23 @@ export class Meter {
 
   /** The time until the caller's token bucket for this rate has tokens again, or 0 if it has some now. */
   waitMs(rate: Rate): number {
-    const { limits } = this.principal
-    const perSecond = limits[rate]
-    if (perSecond === undefined) return 0
-    const debt = this.#usage.spent(this.callerId, limits)[rate] - perSecond * BURST_SECONDS
-    return debt < 0 ? 0 : Math.floor((debt / perSecond) * 1000) + 1
+    if (this.principal.limits[rate] === undefined) return 0
+    let waitMs = 0
+    for (const account of this.#accounts) {
+      const debt = -this.#balance(account, rate)
+      if (debt >= 0) waitMs = Math.max(waitMs, Math.floor((debt / account.limits[rate]!) * 1000) + 1)
+    }
+    return waitMs
   }
 
   #exceeded(limit: LocalLimit, retryAfterMs: number): SynodError {
     this.#usage.countLimited(limit)
-    const { name, limits } = this.principal
+    const [own, key] = this.#accounts
+    const isShared = key?.limits[limit] !== undefined && this.#balance(own, limit) >= 1
+    const who = `${isShared ? 'The API key of ' : ''}'${this.principal.name}'`
     return new SynodError(
       'rate-limited',
-      `'${name}' has reached its limit of ${limits[limit]} ${UNITS[limit]}.`,
+      `${who} has reached its limit of ${(isShared ? key : own).limits[limit]} ${UNITS[limit]}.`,
       {
         hint:
           limit === 'streams' ? 'Close a stream, or put several subscriptions on one session.' : undefined,
@@ -194,6 +214,8 @@ export class Meter {
 }
 
 /** A meter for background work, such as a webhook, which applies the current limits of the caller that owns the work. */
-export function ownerMeter(usage: UsageTable, { id, group }: Owner, { limits }: OwnerRights): Meter {
-  return new Meter(usage, { ...UNKNOWN_CALLER, id, limits }, group)
+export function ownerMeter(usage: UsageTable, { id, group }: Owner, { limits, share }: OwnerRights): Meter {
+  // The work outlives its token and that token's limits, so it is counted apart from the subject's requests.
+  const apart = share && { ...share, id: `${share.id} work` }
+  return new Meter(usage, { ...UNKNOWN_CALLER, id, limits, share: apart }, group)
 }

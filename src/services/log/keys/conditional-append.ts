@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { SynodError } from '../../../base/errors.ts'
 import { HELD_BACK_HINT } from '../../../base/topic.ts'
 import type { Timers } from '../../../base/time/clock.ts'
-import { NO_VALUE } from '../port/keys.ts'
+import { NO_VALUE, UNWRITTEN } from '../port/keys.ts'
 import type { AppendReceipt, KeyCondition } from '../port/log.ts'
 import { heldBackText } from '../port/transaction.ts'
 import { withExpectedOffset } from '../records/record-batch.ts'
@@ -103,7 +103,10 @@ function firstUnmet(
     const { expected } = conditions[at]!
     const keyOffset = record === undefined || isTombstoneRecord(record.bytes) ? NO_VALUE : record.offset
     // For a deleted key, the condition may expect either `NO_VALUE` or the offset of the key's tombstone.
-    const holds = expected === 'any' ? keyOffset !== NO_VALUE : [keyOffset, record?.offset].includes(expected)
+    const holds =
+      expected === 'any'
+        ? keyOffset !== NO_VALUE
+        : [keyOffset, record?.offset ?? UNWRITTEN].includes(expected)
     return holds ? undefined : keyChanged(keys[at]!, keyOffset)
   })
 }

@@ -49,6 +49,8 @@ export interface TablePart {
 
 /** The offset of a key that has no record, or whose latest record is a tombstone. */
 export const NO_VALUE = -1
+/** As a condition: the key has no record at all. Unlike `NO_VALUE`, it fails after a tombstone. */
+export const UNWRITTEN = -2
 /** The most key conditions in one append. Each costs the leader a seek in the key index. */
 export const CONDITIONS_PER_BATCH_MAX = 100
 

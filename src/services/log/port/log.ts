@@ -87,7 +87,7 @@ export interface AppendRequest {
 /** An append with conditions is stored only if all of them hold just before its first record. */
 export interface KeyCondition {
   readonly key: TextOrBytes
-  /** The offset that the key's latest record must have. `NO_VALUE` requires that the key has no value, and 'any' that it has one. */
+  /** The offset that the key's latest record must have, or `UNWRITTEN`. `NO_VALUE` requires that the key has no value, and 'any' that it has one. */
   readonly expected: number | 'any'
   /** The topic's term when the expected record was read. The condition fails if that record has been lost since. */
   readonly term?: string | undefined

@@ -9,7 +9,7 @@ import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { count, time } from '../../api/schemas.ts'
 import { loginCookie } from '../../server/browser-credentials.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { grantsSchema, limitsSchema } from './keys.ts'
+import { grantsSchema, limitsSchema, subjectLimitsSchema, subjectSchema } from './keys.ts'
 
 const remainingSchema = z
   .object({
@@ -54,11 +54,12 @@ const tokenSpecSchema = z
     grants: grantsSchema(
       'A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.',
     ).optional(),
-    subject: z
-      .string()
-      .regex(/^[!-~]{1,128}$/)
+    subject: subjectSchema
       .optional()
-      .describe('Names the token’s user in the audit log: up to 128 ASCII characters without spaces.'),
+      .describe(
+        'Names the token’s user, for limits, blocking and the audit log: up to 128 ASCII characters without spaces.',
+      ),
+    limits: subjectLimitsSchema.optional(),
     expiresInMs: count('The lifetime. Default: one hour.', {
       min: 1_000,
       max: TOKEN_LIFETIME_MS.max,
@@ -159,10 +160,11 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       problems: [...INVALID_BODY, 'invalid-config', 'upgrade-unfinished'],
     },
     handle: (c) => {
-      const { grants, subject, expiresInMs = TOKEN_LIFETIME_MS.default } = c.req.valid('json')
+      const { grants, subject, limits, expiresInMs = TOKEN_LIFETIME_MS.default } = c.req.valid('json')
       const { token, expiresAtMs } = c.env.direct.access.createToken(c.env.principal, {
         grants,
         subject,
+        limits,
         expiresInMs,
       })
       return c.json({ token, expiresAt: timeText(expiresAtMs) }, 201)

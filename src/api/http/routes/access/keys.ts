@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../../../base/errors.ts'
 import { parseTimestamp, timeText } from '../../../../base/time/timestamp.ts'
 import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../../services/access/grants.ts'
+import { BLOCKED_MAX } from '../../../../services/access/issuers.ts'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
 import type { Propagated } from '../../../../services/access/port.ts'
 import { ANONYMOUS, KEY_NAME, type Limits } from '../../../../services/access/principal.ts'
@@ -36,6 +37,29 @@ export const limitsSchema = z
   .strictObject(limitsShape((limit) => limit.optional()))
   .openapi('Limits', { description: 'An omitted limit means unlimited.' })
 
+export const subjectLimitsSchema = z
+  .strictObject(limitsSchema.omit({ partitions: true }).shape)
+  .openapi('TokenLimits', {
+    description:
+      'The limits of the token’s `subject`, which all its tokens share. An omitted limit is a quarter of the API key’s, and none exceeds the key’s.',
+  })
+
+export const subjectSchema = z.string().regex(/^[!-~]{1,128}$/)
+
+/** A restore must be able to send a whole API key in one body of 64 KiB. */
+const BLOCKED_BYTES_MAX = 40_000
+
+function blockedSchema(description: string) {
+  const fits = (subjects: string[]) => JSON.stringify(subjects).length <= BLOCKED_BYTES_MAX
+  return bounded(z.array(subjectSchema).max(BLOCKED_MAX))
+    .refine(
+      fits,
+      `expected at most ${BLOCKED_BYTES_MAX} bytes; remove the subjects whose tokens have expired`,
+    )
+    .optional()
+    .describe(description)
+}
+
 const limitsChangeSchema = z
   .strictObject(limitsShape((limit) => limit.nullable().optional()))
   .openapi('LimitsChange', { description: 'Omitted limits are unchanged. `null` removes a limit.' })
@@ -51,6 +75,7 @@ const keyId = z.string().regex(KEY_ID, 'expected the 12 characters after synod_k
 const keyParams = z.object({ apiKey: keyId })
 const name = z.string().regex(KEY_NAME).describe('A label for people. It need not be unique.')
 const grants = grantsSchema('What the API key allows.')
+const blocked = blockedSchema('The subjects whose tokens are rejected.')
 
 export const keySchema = z
   .object({
@@ -58,6 +83,7 @@ export const keySchema = z
     name,
     grants,
     limits: limitsSchema,
+    blocked,
     createdAt: time('When the API key was created.').optional(),
     expiresAt: time('When the API key expires.').optional(),
   })
@@ -87,6 +113,7 @@ const keySpecSchema = z
     name,
     grants,
     limits: limitsSchema.optional(),
+    blocked,
     expiresAt: givenTime('When the API key expires. Default: never.').optional(),
   })
   .openapi('ApiKeySpec')
@@ -95,6 +122,7 @@ const keyChangeSchema = z
     name: name.optional(),
     grants: grantsSchema('Replaces all grants.').optional(),
     limits: limitsChangeSchema.optional(),
+    blocked: blockedSchema('Replaces the list of subjects whose tokens are rejected.'),
     expiresAt: givenTime('When the API key expires. `null` means never.').nullable().optional(),
   })
   .openapi('ApiKeyChange')
@@ -192,7 +220,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'updateApiKey',
       tags: ['access'],
       access: 'admin',
-      summary: 'Change the grants, limits, name or expiry of an API key',
+      summary: 'Change the grants, limits, blocked subjects, name or expiry of an API key',
       description:
         'A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open ' +
         'connections. Give `anonymous` read or produce grants to make topics public.',
@@ -214,7 +242,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const by = c.env.author
       const owner = id === ANONYMOUS ? id : `api-key:${id}`
-      const changesRights = change.grants !== undefined || typeof expiresAtMs === 'number'
+      const changesRights = (change.grants ?? change.blocked) !== undefined || typeof expiresAtMs === 'number'
       const [altered, ended] = await endingWork(c.env, changesRights ? owner : undefined, () =>
         c.env.direct.access.alterApiKey(id, { ...change, expiresAtMs }, ifRevision, by),
       )
@@ -248,10 +276,18 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-export function keyJson({ id, name, grants, limits, createdAtMs, expiresAtMs }: Key) {
+export function keyJson({ id, name, grants, limits, blocked = [], createdAtMs, expiresAtMs }: Key) {
   const createdAt = id === ANONYMOUS ? undefined : timeText(createdAtMs)
   const expiresAt = expiresAtMs === undefined ? undefined : timeText(expiresAtMs)
-  return { id, name, grants: [...grants], limits, createdAt, expiresAt }
+  return {
+    id,
+    name,
+    grants: [...grants],
+    limits,
+    ...(blocked.length > 0 && { blocked: [...blocked] }),
+    createdAt,
+    expiresAt,
+  }
 }
 
 function changedKeyJson({ value, brokersBehind }: Propagated<Key>) {

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { GRANT, GRANTS_MAX } from '../../../access/grants.ts'
+import { BLOCKED_MAX } from '../../../access/issuers.ts'
 import { KEY_ID, KEYS_MAX, type Key, type KeyChange } from '../../../access/keys.ts'
 import { ANONYMOUS, KEY_NAME, type Limits } from '../../../access/principal.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
@@ -12,6 +13,7 @@ const { whole } = FIELD
 const keyId = z.string().regex(KEY_ID)
 const keyName = z.string().regex(KEY_NAME)
 const keyGrants = z.array(z.string().regex(GRANT)).max(GRANTS_MAX).readonly()
+const blockedSubjects = z.array(z.string()).max(BLOCKED_MAX).readonly()
 
 export function storedLimits<Value extends z.ZodType>(value: Value) {
   const rates = { requestsPerSecond: value, produceBytesPerSecond: value, readBytesPerSecond: value }
@@ -31,6 +33,7 @@ const storedKey = z.strictObject({
   name: keyName,
   grants: keyGrants,
   limits: storedLimits(whole),
+  blocked: blockedSubjects.optional(),
   expiresAtMs: whole.optional(),
   createdAtMs: whole,
 })
@@ -60,6 +63,7 @@ const alterApiKey = defineCommand({
         name: keyName,
         grants: keyGrants,
         limits: storedLimits(whole.nullable()),
+        blocked: blockedSubjects,
         expiresAtMs: whole.nullable(),
       })
       .partial(),
@@ -78,6 +82,7 @@ const alterApiKey = defineCommand({
       name: change.name ?? key.name,
       grants: change.grants ?? key.grants,
       limits: Object.fromEntries(limits) as Limits,
+      ...(change.blocked && { blocked: change.blocked }),
       revision: Math.max(key.revision, cluster.skippedRevisions ?? 0) + 1,
       ...(typeof expiresAtMs === 'number' ? { expiresAtMs } : {}),
     }
@@ -144,9 +149,14 @@ const restoreApiKeys = defineCommand({
 
 export const KEY_COMMANDS = [createApiKey, alterApiKey, revokeApiKey, restoreApiKeys]
 
-function anonymousProblem({ name, grants = [], expiresAtMs }: KeyChange): CommandProblem | undefined {
+function anonymousProblem({
+  name,
+  grants = [],
+  blocked = [],
+  expiresAtMs,
+}: KeyChange): CommandProblem | undefined {
   const isValid = grants.every((grant) => /^(?:read|produce):(?!_synod\.)/.test(grant))
-  if (isValid && name === undefined && expiresAtMs === undefined) return undefined
+  if (isValid && blocked.length === 0 && name === undefined && expiresAtMs === undefined) return undefined
   return {
     code: 'invalid-config',
     detail: 'The anonymous entry takes only limits, and read and produce grants for ordinary topics.',

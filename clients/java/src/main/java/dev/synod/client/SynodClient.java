@@ -405,7 +405,12 @@ public final class SynodClient implements AutoCloseable {
    * @param lifetime by default one hour
    */
   public AccessToken createToken(List<String> grants, String subject, Duration lifetime) {
-    JsonObject spec = Frames.object("grants", grants, "subject", subject, "expiresInMs", lifetime == null ? null : lifetime.toMillis());
+    return createToken(grants, subject, lifetime, null);
+  }
+
+  /** The same, with the subject's limits at each broker, such as {@code Map.of("streams", 10)}. An omitted one is a quarter of the API key's. */
+  public AccessToken createToken(List<String> grants, String subject, Duration lifetime, Map<String, ? extends Number> limits) {
+    JsonObject spec = Frames.object("grants", grants, "subject", subject, "limits", limits, "expiresInMs", lifetime == null ? null : lifetime.toMillis());
     JsonObject created = calls.json(new Request.Builder().url(PLACEHOLDER + "/v1/tokens").post(jsonBody(spec)));
     return new AccessToken(created.get("token").getAsString(), OffsetDateTime.parse(created.get("expiresAt").getAsString()));
   }
