@@ -499,6 +499,9 @@ components:
           maximum: 43200000
           description: "How long released records wait. Default: 1000."
           format: int64
+        holdGroup:
+          type: boolean
+          description: "Queues only: no worker gets any record until the released ones are due, as after a 429 from an API."
         fence:
           type: integer
           minimum: 0
@@ -572,7 +575,7 @@ components:
           format: int64
         paused:
           type: boolean
-          description: "Queue mode, after `extend`: the group is paused, so release the records that you have not begun."
+          description: "Queue mode, after `extend`: the group is paused or held, so release the records that you have not begun."
       required:
         - type
         - id
@@ -835,6 +838,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -842,9 +851,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         expectedKeyOffset:
           type: integer
-          minimum: -1
+          minimum: -2
           maximum: 9007199254740991
-          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
         ifMatch:
           type: string
@@ -1165,6 +1174,8 @@ components:
         - too-many-schedules
         - clocks-disagree
         - delivery-lost
+        - record-not-in-group
+        - record-unchanged
         - invalid-delivery
       description: The machine-readable error code.
     ErrorFrame:
@@ -1970,6 +1981,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -1977,9 +1994,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         expectedKeyOffset:
           type: integer
-          minimum: -1
+          minimum: -2
           maximum: 9007199254740991
-          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
         ifMatch:
           type: string
@@ -2731,7 +2748,7 @@ components:
           description: The position after this frame. Omitted only for a group.
         until:
           type: string
-          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+          description: The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
         olderMayExist:
           type: boolean
           description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.

@@ -49,11 +49,11 @@ components:
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`, `record-not-in-group`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`, `record-unchanged`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -257,6 +257,8 @@ components:
         - too-many-schedules
         - clocks-disagree
         - delivery-lost
+        - record-not-in-group
+        - record-unchanged
         - invalid-delivery
       description: The machine-readable error code.
     SubscribeFrame:
@@ -536,6 +538,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -543,9 +551,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         expectedKeyOffset:
           type: integer
-          minimum: -1
+          minimum: -2
           maximum: 9007199254740991
-          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
         ifMatch:
           type: string
@@ -686,6 +694,9 @@ components:
           maximum: 43200000
           description: "How long released records wait. Default: 1000."
           format: int64
+        holdGroup:
+          type: boolean
+          description: "Queues only: no worker gets any record until the released ones are due, as after a 429 from an API."
         fence:
           type: integer
           minimum: 0
@@ -1014,7 +1025,7 @@ components:
           description: The position after this frame. Omitted only for a group.
         until:
           type: string
-          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+          description: The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
         olderMayExist:
           type: boolean
           description: True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`.
@@ -1524,7 +1535,7 @@ components:
           format: int64
         paused:
           type: boolean
-          description: "Queue mode, after `extend`: the group is paused, so release the records that you have not begun."
+          description: "Queue mode, after `extend`: the group is paused or held, so release the records that you have not begun."
       required:
         - type
         - id
@@ -1863,6 +1874,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -1870,9 +1887,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         expectedKeyOffset:
           type: integer
-          minimum: -1
+          minimum: -2
           maximum: 9007199254740991
-          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
         ifMatch:
           type: string
@@ -2934,6 +2951,14 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        priorities:
+          type:
+            - integer
+            - "null"
+          minimum: 2
+          maximum: 10
+          description: "The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists."
+          format: int64
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
@@ -2984,6 +3009,7 @@ components:
         - dedupWindowMs
         - dedupWindowCount
         - partitioner
+        - priorities
         - keyIndex
         - keyPlacement
         - kafkaSettings
@@ -3428,6 +3454,14 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        priorities:
+          type:
+            - integer
+            - "null"
+          minimum: 2
+          maximum: 10
+          description: "The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists."
+          format: int64
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
@@ -3606,6 +3640,12 @@ components:
           minimum: 0
           maximum: 99999
           description: The partition number, starting at 0.
+          format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
           format: int64
         timestamp:
           type: string
@@ -3838,6 +3878,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -3941,6 +3987,12 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        priority:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+          format: int64
         timestamp:
           type: string
           format: date-time
@@ -4034,7 +4086,7 @@ components:
           $ref: "#/components/schemas/EndReason"
         until:
           type: string
-          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+          description: The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -4132,7 +4184,7 @@ components:
           $ref: "#/components/schemas/EndReason"
         until:
           type: string
-          description: The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+          description: The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -4427,7 +4479,7 @@ components:
             - open-full
             - limited
             - held-back
-          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         lost:
           type: array
           items:
@@ -4587,6 +4639,9 @@ components:
           maximum: 43200000
           description: "How long released records wait. Default: 1000."
           format: int64
+        holdGroup:
+          type: boolean
+          description: "Queues only: no worker gets any record until the released ones are due, as after a 429 from an API."
         rest:
           type: string
           enum:
@@ -4716,6 +4771,11 @@ components:
           maximum: 9007199254740991
           description: Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
           format: int64
+        heldUntil:
+          type: string
+          format: date-time
+          description: "A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that."
+          example: 2026-01-31T12:00:00.000Z
         blockedBy:
           type: string
           enum:
@@ -4933,6 +4993,11 @@ components:
           maximum: 9007199254740991
           description: Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
           format: int64
+        heldUntil:
+          type: string
+          format: date-time
+          description: "A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that."
+          example: 2026-01-31T12:00:00.000Z
         blockedBy:
           type: string
           enum:
@@ -5047,14 +5112,22 @@ components:
           maximum: 100000
           description: "The most records of a queue that all workers together hold at a time. null: no limit."
           format: int64
-        ratePerSecond:
+        concurrencyPerKey:
           type:
             - integer
             - "null"
           minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          maximum: 100000
+          description: "The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit."
           format: int64
+        ratePerSecond:
+          type:
+            - number
+            - "null"
+          minimum: 0.00001
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit."
+          format: double
         order:
           type: string
           enum:
@@ -5080,6 +5153,7 @@ components:
         - retryMs
         - maxRetryMs
         - maxConcurrency
+        - concurrencyPerKey
         - ratePerSecond
         - order
         - maxOpen
@@ -5314,14 +5388,22 @@ components:
           maximum: 100000
           description: "The most records of a queue that all workers together hold at a time. null: no limit."
           format: int64
-        ratePerSecond:
+        concurrencyPerKey:
           type:
             - integer
             - "null"
           minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          maximum: 100000
+          description: "The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit."
           format: int64
+        ratePerSecond:
+          type:
+            - number
+            - "null"
+          minimum: 0.00001
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit."
+          format: double
         order:
           type: string
           enum:
@@ -5539,6 +5621,64 @@ components:
         - partition
         - offset
         - attempts
+    JobStatus:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
+          format: int64
+        state:
+          $ref: "#/components/schemas/JobState"
+        attempts:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How often the record was tried.
+          format: int64
+        reason:
+          type: string
+          description: Why the last attempt failed.
+        holder:
+          type: string
+          description: "Running: the name of the worker, if it gave one."
+        leasedAt:
+          type: string
+          format: date-time
+          description: "Running: since when. Omitted for members, which report only positions."
+          example: 2026-01-31T12:00:00.000Z
+        nextAttemptAt:
+          type: string
+          format: date-time
+          description: "Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key."
+          example: 2026-01-31T12:00:00.000Z
+        parkedAt:
+          type: string
+          format: date-time
+          description: "Parked: since when."
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - partition
+        - offset
+        - state
+        - attempts
+    JobState:
+      type: string
+      enum:
+        - waiting
+        - running
+        - delayed
+        - parked
+        - finished
+      description: "`waiting`: in line for a worker. `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. `finished`: acknowledged, dismissed, moved to the dead-letter topic, or skipped by a seek or by the start of the group."
     GroupErrorList:
       type: object
       properties:
@@ -5598,7 +5738,7 @@ components:
             - park
             - replay
             - dismiss
-          description: "`retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done."
+          description: "`retry` makes delayed records due now. `park` sets waiting, delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done."
         records:
           type: array
           items:
@@ -6496,7 +6636,9 @@ components:
         subject:
           type: string
           pattern: ^[!-~]{1,128}$
-          description: "Names the token’s user in the audit log: up to 128 ASCII characters without spaces."
+          description: "Names the token’s user, for limits, blocking and the audit log: up to 128 ASCII characters without spaces."
+        limits:
+          $ref: "#/components/schemas/TokenLimits"
         expiresInMs:
           type: integer
           minimum: 1000
@@ -6504,6 +6646,35 @@ components:
           description: "The lifetime. Default: one hour."
           format: int64
       additionalProperties: false
+    TokenLimits:
+      type: object
+      properties:
+        requestsPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Requests per second, at each broker.
+          format: int64
+        produceBytesPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Produced bytes per second, at each broker.
+          format: int64
+        readBytesPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Read bytes per second, at each broker.
+          format: int64
+        streams:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Open WebSockets, streams and ingests, at each broker.
+          format: int64
+      additionalProperties: false
+      description: The limits of the token’s `subject`, which all its tokens share. An omitted limit is a quarter of the API key’s, and none exceeds the key’s.
     Ticket:
       type: object
       properties:
@@ -6549,6 +6720,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         createdAt:
           type: string
           format: date-time
@@ -6678,6 +6856,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         expiresAt:
           type: string
           format: date-time
@@ -6722,6 +6907,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         createdAt:
           type: string
           format: date-time
@@ -6760,6 +6952,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         createdAt:
           type: string
           format: date-time
@@ -6803,6 +7002,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         createdAt:
           type: string
           format: date-time
@@ -6846,6 +7052,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/LimitsChange"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: Replaces the list of subjects whose tokens are rejected.
         expiresAt:
           type:
             - string
@@ -7269,6 +7482,16 @@ components:
       description: The name of a topic.
       name: topic
       in: path
+    group-path:
+      schema:
+        type: string
+        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
+        description: The name of a consumer group, with at most 255 bytes.
+        example: mailer
+      required: true
+      description: The name of a consumer group, with at most 255 bytes.
+      name: group
+      in: path
     redirect-query:
       schema:
         type: string
@@ -7281,16 +7504,6 @@ components:
       description: "`true` returns 307 if one other broker leads all partitions of the request."
       name: redirect
       in: query
-    group-path:
-      schema:
-        type: string
-        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\u009f]{1,255}$
-        description: The name of a consumer group, with at most 255 bytes.
-        example: mailer
-      required: true
-      description: The name of a consumer group, with at most 255 bytes.
-      name: group
-      in: path
     pageToken-query:
       schema:
         type: string
@@ -7429,9 +7642,9 @@ components:
       schema:
         type: string
         maxLength: 8200
-        description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+        description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
       required: false
-      description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+      description: The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
       name: until
       in: query
     key-query:
@@ -7602,6 +7815,17 @@ components:
       description: Your name for the issuer.
       name: issuer
       in: path
+    priority-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 0
+        maximum: 99999
+        description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+      required: false
+      description: For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+      name: priority
+      in: query
     record-headers-base64-header:
       schema:
         type: string
@@ -7673,6 +7897,14 @@ components:
       required: false
       description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
       name: delay
+      in: query
+    holdGroup-query:
+      schema:
+        type: boolean
+        description: "Queues only: no worker gets any record until the released ones are due, as after a 429 from an API."
+      required: false
+      description: "Queues only: no worker gets any record until the released ones are due, as after a 429 from an API."
+      name: holdGroup
       in: query
     reason-query:
       schema:
@@ -8184,6 +8416,7 @@ paths:
           description: The target partition. By default it is chosen by key, or round-robin.
           name: partition
           in: query
+        - $ref: "#/components/parameters/priority-query"
         - schema:
             type: string
             pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
@@ -8549,6 +8782,7 @@ paths:
           description: The target partition. By default it is chosen by key, or round-robin.
           name: partition
           in: query
+        - $ref: "#/components/parameters/priority-query"
         - $ref: "#/components/parameters/acks-query"
         - schema:
             type: string
@@ -10067,6 +10301,7 @@ paths:
         - $ref: "#/components/parameters/failed-query"
         - $ref: "#/components/parameters/released-query"
         - $ref: "#/components/parameters/delay-query"
+        - $ref: "#/components/parameters/holdGroup-query"
         - $ref: "#/components/parameters/reason-query"
         - $ref: "#/components/parameters/park-query"
         - schema:
@@ -10193,9 +10428,9 @@ paths:
                   - open-full
                   - limited
                   - held-back
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: true
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/fetch:
@@ -10235,6 +10470,7 @@ paths:
         - $ref: "#/components/parameters/failed-query"
         - $ref: "#/components/parameters/released-query"
         - $ref: "#/components/parameters/delay-query"
+        - $ref: "#/components/parameters/holdGroup-query"
         - $ref: "#/components/parameters/reason-query"
         - $ref: "#/components/parameters/park-query"
         - schema:
@@ -10317,9 +10553,9 @@ paths:
                   - open-full
                   - limited
                   - held-back
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: false
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
           content:
             application/json:
               schema:
@@ -10700,11 +10936,11 @@ paths:
         - no-quorum
         - partition-stopped
         - outcome-unknown
-        - invalid-cursor
         - replica-behind
         - replica-damaged
         - archive-unavailable
         - archive-damaged
+        - invalid-cursor
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/group-path"
@@ -10733,7 +10969,7 @@ paths:
       tags:
         - groups
       summary: Retry, park, replay or dismiss records
-      description: "Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
+      description: "Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -10743,14 +10979,27 @@ paths:
         - no-quorum
         - partition-stopped
         - outcome-unknown
+        - replica-behind
+        - replica-damaged
+        - archive-unavailable
+        - archive-damaged
         - malformed-json
         - unknown-field
         - invalid-field
         - batch-too-large
         - unsupported-media-type
+        - record-unchanged
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/group-path"
+        - schema:
+            type: string
+            pattern: ^[\x21-\x7e]{1,255}$
+            description: A retry with the same key and body gets the result of the first request.
+          required: false
+          description: A retry with the same key and body gets the result of the first request.
+          name: idempotency-key
+          in: header
       requestBody:
         required: true
         content:
@@ -10767,6 +11016,49 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/RecordsChanged"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/groups/{group}/records/{record}:
+    get:
+      operationId: getGroupRecord
+      tags:
+        - groups
+      summary: Show the state of one job
+      description: Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+        - replica-behind
+        - replica-damaged
+        - archive-unavailable
+        - archive-damaged
+        - record-not-in-group
+        - offset-trimmed
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - schema:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          required: true
+          description: A record, as partition@offset.
+          name: record
+          in: path
+      responses:
+        "200":
+          description: The state.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/JobStatus"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/errors:
@@ -11762,7 +12054,7 @@ paths:
       operationId: updateApiKey
       tags:
         - access
-      summary: Change the grants, limits, name or expiry of an API key
+      summary: Change the grants, limits, blocked subjects, name or expiry of an API key
       description: "A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`."
       x-problems:
         - not-found

@@ -33,11 +33,11 @@ components:
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`, `record-not-in-group`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`, `record-unchanged`
         - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -241,6 +241,8 @@ components:
         - too-many-schedules
         - clocks-disagree
         - delivery-lost
+        - record-not-in-group
+        - record-unchanged
         - invalid-delivery
       description: The machine-readable error code.
     Topic:
@@ -1251,10 +1253,24 @@ components:
           maximum: 9007199254740991
           description: The members of an ordered group.
           format: int64
+        done:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The attempts that have succeeded since the sampling began.
+          format: int64
+        failed:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The attempts that have failed since the sampling began.
+          format: int64
       required:
         - at
         - lag
         - members
+        - done
+        - failed
     GroupCopyList:
       type: object
       properties:
@@ -1827,6 +1843,21 @@ components:
         - bucketMs
         - counts
         - missingPartitions
+    SchemaRefusals:
+      type: object
+      properties:
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The refused writes. A batch counts once.
+          format: int64
+        incomplete:
+          type: boolean
+          description: A broker did not respond, so its refusals are missing.
+      required:
+        - count
+        - incomplete
     ApiKeyCopyList:
       type: object
       properties:
@@ -1862,6 +1893,13 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        blocked:
+          type: array
+          items:
+            type: string
+            pattern: ^[!-~]{1,128}$
+          maxItems: 1000
+          description: The subjects whose tokens are rejected.
         createdAt:
           type: string
           format: date-time
@@ -3584,6 +3622,27 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Histogram"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/refusals:
+    get:
+      operationId: getTopicRefusals
+      tags:
+        - tools
+      summary: Count the writes that the schema of a topic has refused
+      description: Each broker counts in memory, from the time when it started. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      responses:
+        "200":
+          description: The count.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SchemaRefusals"
         default:
           $ref: "#/components/responses/Problem"
   /v1/copy/api-keys:

@@ -6,7 +6,8 @@ import { webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { LAG_HISTORY, progressCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
-import { useQuery } from '../api/hooks.ts'
+import { useQuery, type Query } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
 import { TimeChart } from '../ui/charts.tsx'
 import { clusterNowMs } from '../ui/clock.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'
@@ -17,6 +18,7 @@ import { windowFor } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
+import { Attempts } from './attempts.tsx'
 import { ChangeDialog, type Change, type ChangeProps } from './changes.tsx'
 import { Jobs } from './jobs.tsx'
 import { KafkaUse } from './kafka-use.tsx'
@@ -105,7 +107,7 @@ function Progress({ group, onChange, onChanged }: ChangeProps & { onChanged: () 
   const failedCount = group.delayed + group.parked
   // The order is chosen once, so that no button moves away under the pointer.
   const [areJobsFirst] = useState(failedCount > 0)
-  const chart = <LagChart group={group} />
+  const chart = <Charts group={group} />
   // Kafka's consumers and a redrive only report positions, so their tabs would stay empty.
   const hasJobs = group.kafka
     ? failedCount + group.fetches > 0
@@ -141,11 +143,26 @@ function Lead({ verdict }: Pick<LoadedGroup, 'verdict'>) {
   )
 }
 
-function LagChart({ group }: { group: LoadedGroup }) {
+function Charts({ group }: { group: LoadedGroup }) {
   const { url, path } = addressOf(group)
   const load = (signal: AbortSignal) =>
     body(api.GET('/v1/topics/{topic}/groups/{group}/lag', { params: { path }, signal }))
   const query = useQuery(url + group.id, load, LAG_HISTORY.intervalMs)
+  return (
+    <div class="group-charts">
+      <LagChart group={group} query={query} />
+      <Attempts samples={query.data?.samples ?? []} />
+    </div>
+  )
+}
+
+function LagChart({
+  group,
+  query,
+}: {
+  group: LoadedGroup
+  query: Query<{ samples: Schemas['GroupLagSample'][] }>
+}) {
   // A flat line says no more than a sentence. Once drawn, the chart stays, so that the page does not jump.
   const hasVaried = useRef(false)
   return (

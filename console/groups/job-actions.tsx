@@ -7,7 +7,6 @@ import { Button } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText } from '../ui/format.ts'
-import { TABS } from './job-text.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 
 const ACTIONS = {
@@ -35,7 +34,7 @@ const ACTIONS = {
 
 /** The records that an action applies to: those in `records`, or else those that failed with `error`, or else all in `state`. */
 interface Target {
-  readonly state: RecordState
+  readonly state: Schemas['JobState']
   readonly count: number
   readonly records?: readonly string[] | undefined
   readonly error?: string | undefined
@@ -56,7 +55,11 @@ interface ButtonsProps {
 export function ActionButtons({ group, target, isMain = false, onChoose }: ButtonsProps) {
   const { state, count, records, label } = target
   const actions = (Object.keys(ACTIONS) as RecordAction[])
-    .filter((action) => (RECORD_ACTIONS[action] as readonly RecordState[]).includes(state))
+    .filter((action) =>
+      state === 'waiting'
+        ? action === 'park' && group.mode === 'queue'
+        : RECORD_ACTIONS[action].some((each) => each === state),
+    )
     // Only queues offer replay. In an ordered group, a replayed record would arrive out of order.
     .filter((action) => action !== 'replay' || group.mode === 'queue')
   const amount = !isMain || count === 1 ? '' : `${records ? '' : ' all'} ${countText(count)}`
@@ -100,7 +103,7 @@ export function ActionDialog({
   const { verb, done, effect } = ACTIONS[action]
   const request: Schemas['RecordAction'] = records
     ? { action, records: [...records] }
-    : { action, state, ...(error && { error }) }
+    : { action, state: state as RecordState, ...(error && { error }) }
   const act = async (): Promise<void> => {
     const { changed } = await body(
       api.POST('/v1/topics/{topic}/groups/{group}/records', { params: { path }, body: request }),
@@ -108,7 +111,7 @@ export function ActionDialog({
     const missed = changed < count ? ` ${countText(count - changed)} had already moved on.` : ''
     onDone(`${done} ${plural(changed, 'record')}.${missed}`)
   }
-  const what = records?.length === 1 ? `record ${records[0]}` : plural(count, `${TABS[state].id} record`)
+  const what = records?.length === 1 ? `record ${records[0]}` : plural(count, `${state} record`)
   const { mode, paused, config } = group
   const cautions = [
     paused &&
@@ -130,7 +133,7 @@ export function ActionDialog({
     >
       {records === undefined && (
         <p>
-          This applies to every record that is {TABS[state].id} when you confirm
+          This applies to every record that is {state} when you confirm
           {label === undefined ? (
             '.'
           ) : (

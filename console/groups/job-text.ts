@@ -2,7 +2,7 @@ import { itemSources, memberSources } from '../../src/base/codec/json-syntax.ts'
 import { plural } from '../../src/base/display/words.ts'
 import type { GroupState, RecordState } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
-import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
+import { bytesText } from '../ui/format.ts'
 
 /** The most characters of a value that fit in a table cell. The record's own page shows all of it. */
 const PREVIEW_CHARS = 400
@@ -23,7 +23,9 @@ const EXPLAINING_TABS: Readonly<Partial<Record<GroupState, readonly RecordState[
   parked: ['parked'],
 }
 
-export type Job = Schemas['UnfinishedRecord'] & {
+type Content = Omit<Schemas['UnfinishedRecord'], 'attempts'>
+
+export type Job<Item = Schemas['UnfinishedRecord']> = Item & {
   /** The record as `partition@offset`, such as 0@17. */
   readonly id: string
   readonly valueText: string | undefined
@@ -42,21 +44,33 @@ export function firstTab(
   return order.find((each) => group[each] > 0) ?? shown ?? 'running'
 }
 
-/** Accounts for the part of the lag that is in no tab. Empty if there is none. */
-export function unstartedText({
-  lag,
-  running,
-  delayed,
-}: Pick<Schemas['GroupStatus'], 'lag' | 'running' | 'delayed'>): string {
-  const count = lag - running - delayed
+type Counts = Pick<Schemas['GroupStatus'], 'lag' | 'running' | 'delayed'>
+
+export function waitingCount({ lag, running, delayed }: Counts): number {
+  return Math.max(0, lag - running - delayed)
+}
+
+/** Accounts for the part of the lag that has not started. Empty if there is none. */
+export function unstartedText(group: Counts): string {
+  const count = waitingCount(group)
   return count > 0 ? `${plural(count, 'record is', 'records are')} in line for a worker.` : ''
 }
 
 /** Parses a list of unfinished records. JSON values are cut from the response text, because parsing would round long numeric ids. */
 export function jobsOf(text: string): Omit<Schemas['UnfinishedRecordList'], 'items'> & { items: Job[] } {
   const list = JSON.parse(text) as Schemas['UnfinishedRecordList']
-  const sources = itemSources(memberSources(text).get('items') ?? '[]')
-  const items = list.items.map((item, index) => {
+  return { ...list, items: withPreviews(list.items, memberSources(text).get('items')) }
+}
+
+/** The same for a page of a topic's records. */
+export function pageOfJobs(text: string) {
+  const page = JSON.parse(text) as Schemas['TopicPage']
+  return { ...page, records: withPreviews(page.records, memberSources(text).get('records')) }
+}
+
+function withPreviews<Item extends Content>(items: readonly Item[], source = '[]'): Job<Item>[] {
+  const sources = itemSources(source)
+  return items.map((item, index) => {
     // Put a JSON value on one line. That is safe, because raw line breaks can only occur between its tokens.
     const value =
       item.text ??
@@ -66,22 +80,11 @@ export function jobsOf(text: string): Omit<Schemas['UnfinishedRecordList'], 'ite
     const valueText = value && value.length > PREVIEW_CHARS ? `${value.slice(0, PREVIEW_CHARS)}…` : value
     return { ...item, id: `${item.partition}@${item.offset}`, valueText, note: noteOf(item, value) }
   })
-  return { ...list, items }
 }
 
-function noteOf({ trimmed, hidden, base64 }: Schemas['UnfinishedRecord'], value: string | undefined) {
+function noteOf({ trimmed, hidden, base64 }: Content, value: string | undefined) {
   if (trimmed) return 'deleted by retention'
   if (hidden) return 'you may not read this topic'
   if (base64 !== undefined) return `binary, ${bytesText(atob(base64).length)}`
   return value === undefined ? 'tombstone' : undefined
-}
-
-/** The table's time column for a record: a relative text such as "in 5 s", and the exact time behind it. */
-export function timeOf({ leasedAt, nextAttemptAt, parkedAt }: Job, state: RecordState, nowMs: number) {
-  const at = leasedAt ?? nextAttemptAt ?? parkedAt
-  if (at === undefined) return { at, text: state === 'delayed' ? 'after its key' : UNKNOWN }
-  const pastMs = nowMs - Date.parse(at)
-  const span = durationText(Math.max(1, Math.round(Math.abs(pastMs) / 1_000)) * 1_000)
-  if (state === 'delayed') return { at, text: pastMs < 0 ? `in ${span}` : 'due now' }
-  return { at, text: state === 'parked' ? `${span} ago` : span }
 }

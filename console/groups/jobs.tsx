@@ -10,18 +10,21 @@ import { Meter } from '../ui/charts.tsx'
 import { Button } from '../ui/controls.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText } from '../ui/format.ts'
+import { Icon } from '../ui/icon.tsx'
 import { groupLink } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
 import { DeadLetters } from './dead-letters.tsx'
 import { ActionButtons, ActionDialog, type Choice } from './job-actions.tsx'
+import { JobsOfKey, WaitingJobs } from './job-search.tsx'
 import { JobTable, type JobProps } from './job-table.tsx'
-import { firstTab, TABS, unstartedText } from './job-text.ts'
+import { firstTab, TABS, unstartedText, waitingCount } from './job-text.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 3_000
 const ERRORS_SHOWN = 4
 /** The tab with the schedules of the topic, whose records the group will get. */
 const SCHEDULED = 'scheduled'
+const WAITING = 'waiting'
 
 type Errors = Schemas['GroupErrorList']
 
@@ -30,13 +33,16 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
   const shown = useRef<RecordState | undefined>(undefined)
   const named = RECORD_STATES.find((each) => TABS[each].id === view.value.get('tab'))
   const state = (shown.current = named ?? firstTab(group, shown.current))
-  const isScheduled = view.value.get('tab') === SCHEDULED
-  const tab = isScheduled ? SCHEDULED : TABS[state].id
+  const key = view.value.get('key') ?? ''
+  // The results of a search take the place of the tab.
+  const tab = key
+    ? `key ${key}`
+    : ([WAITING, SCHEDULED].find((id) => id === view.value.get('tab')) ?? TABS[state].id)
   const error = view.value.get('error') ?? undefined
   const [choice, setChoice] = useState<Choice>()
   const [results, setResults] = useState<readonly { tab: string; text: string }[]>([])
   // Once the user clicks inside a tab, pin it in the URL, so that it stays open even if an action empties it.
-  const keepTab = () => named === undefined && !isScheduled && setView({ tab }, { replace: true })
+  const keepTab = () => named === undefined && tab === TABS[state].id && setView({ tab }, { replace: true })
   const onDone = (text: string): void => {
     setResults([...results, { tab, text }])
     if (choice?.error !== undefined && error === choice.error)
@@ -47,9 +53,16 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
   const shared = { group, state, error, onChoose: setChoice, changeCount: results.length }
   return (
     <section class="jobs" aria-label="Unfinished records" onClickCapture={keepTab}>
-      <JobTabs group={group} tab={tab} />
+      <div class="job-head">
+        <JobTabs group={group} tab={tab} />
+        <KeySearch wanted={key} />
+      </div>
       <div role="status">{result?.tab === tab && <p class="note group-note">{result.text}</p>}</div>
-      {isScheduled ? (
+      {key ? (
+        <JobsOfKey key={key} {...shared} wanted={key} />
+      ) : tab === WAITING ? (
+        <WaitingJobs {...shared} />
+      ) : tab === SCHEDULED ? (
         <Schedules topic={group.topic} />
       ) : group[state] === 0 ? (
         <p class="muted">
@@ -71,11 +84,42 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
   )
 }
 
+/** It searches on Enter, because without a key index each search reads the topic. */
+function KeySearch({ wanted }: { wanted: string }) {
+  const [text, setText] = useState(wanted)
+  useEffect(() => setText(wanted), [wanted])
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    setView({ key: text })
+  }
+  const edit = (value: string): void => {
+    setText(value)
+    if (value === '' && wanted !== '') setView({ key: undefined })
+  }
+  return (
+    <form class="topic-tools" onSubmit={submit}>
+      <label class="input">
+        <Icon name="search" />
+        <input
+          type="search"
+          aria-label="Find a job by its key"
+          placeholder="Find a job by its key"
+          autocapitalize="off"
+          spellcheck={false}
+          value={text}
+          onInput={(event) => edit(event.currentTarget.value)}
+        />
+      </label>
+    </form>
+  )
+}
+
 function JobTabs({ group, tab }: { group: LoadedGroup; tab: string }) {
   const { topic, name, running, delayed, parked } = group
   const schedules = useScheduleStatus(topic)
   const { total, problem } = (schedules.problem ? undefined : schedules.data) ?? {}
   const tabs = [
+    { id: WAITING, title: 'Waiting', count: waitingCount(group), isTroubled: false },
     { ...TABS.running, count: running, isTroubled: false },
     { ...TABS.delayed, count: delayed, isTroubled: false },
     { id: SCHEDULED, title: 'Scheduled', count: total, isTroubled: problem !== undefined },

@@ -59,7 +59,7 @@ export function steadyLagText(lag: number, sampledMs: number | undefined): strin
 }
 
 /** The moments at which the number of members changed. */
-export function memberEvents(samples: readonly Schemas['GroupLagSample'][]) {
+export function memberEvents(samples: readonly Pick<Schemas['GroupLagSample'], 'at' | 'members'>[]) {
   return samples.flatMap(({ at, members }, index) => {
     const change = members - (samples[index - 1]?.members ?? members)
     const text = `${Math.abs(change) === 1 ? 'A member' : `${Math.abs(change)} members`} ${change > 0 ? 'joined' : 'left'}`

@@ -13,6 +13,7 @@ import { Button, CopyButton, Segmented } from '../ui/controls.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText, UNKNOWN } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
+import { StatesInGroups } from '../ui/job-state.tsx'
 import { partitionLink, recordLink } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
 import { Empty, ProblemNote, Waiting } from '../ui/states.tsx'
@@ -89,6 +90,7 @@ export function RecordPanel({ topic, position, actions, onClose }: RecordPanelPr
               <Key record={record} actions={actions} />
             </dl>
             <RecordValue shown={shown} actions={actions} onToggle={toggle} onMore={() => setMore(more + 1)} />
+            <StatesInGroups topic={topic.name} record={`${partition}@${offset}`} recordKey={record.key} />
             <Facts topic={topic} record={record} actions={actions} />
           </div>
           <Buttons record={record} />

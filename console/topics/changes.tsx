@@ -112,7 +112,7 @@ type PatchProps = Omit<ComponentProps<typeof Confirm>, 'act'> & {
   change: Schemas['TopicChange']
 }
 
-function Patch({ topic: { name, etag }, change, ...rest }: PatchProps) {
+export function Patch({ topic: { name, etag }, change, ...rest }: PatchProps) {
   const params = { path: { topic: name }, header: { 'if-match': etag } }
   return (
     <Confirm

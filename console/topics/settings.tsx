@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { hasKeyIndex, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
-import { Button, CodeLine } from '../ui/controls.tsx'
+import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { docsLink } from '../ui/links.ts'
@@ -10,11 +10,12 @@ import { settingOf } from '../ui/settings/values.ts'
 import { dateTimeText } from '../ui/time.ts'
 import { AddPartitions, ChangeSetting, DeleteTopic } from './changes.tsx'
 import { Erasures } from './erasures.tsx'
+import { ChangeSchema, SchemaSection } from './schema.tsx'
 import { whyUnused } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 type SettingName = Exclude<keyof TopicConfig, 'schema'>
-type Subject = SettingName | 'partitions' | 'delete'
+type Subject = SettingName | 'schema' | 'partitions' | 'delete'
 
 const ROWS = topicSettings.names.filter((name) => name !== 'schema')
 const GROUPS = ['Retention', 'Archive', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
@@ -71,17 +72,13 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
   )
   return (
     <div class="topic-settings">
+      <SchemaSection topic={topic} action={button('schema', 'Change', 'Change the schema')} />
       {GROUPS.map((title) => (
         <SettingsTable title={title}>
           {title === 'Writes' && partitionsRow}
           {ROWS.filter((name) => groupOf(name, topic.config) === title).map(settingRow)}
         </SettingsTable>
       ))}
-      {topic.config.schema && (
-        <Section title="Schema">
-          <CodeLine code={JSON.stringify(topic.config.schema, null, 2)} />
-        </Section>
-      )}
       <Erasures topic={topic.name} />
       <Section title="Delete this topic">
         <div class="row">
@@ -99,6 +96,7 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
 }
 
 function ChangeDialog({ subject, ...props }: { subject: Subject; topic: LoadedTopic; onClose: () => void }) {
+  if (subject === 'schema') return <ChangeSchema {...props} />
   if (subject === 'delete') return <DeleteTopic {...props} />
   return subject === 'partitions' ? <AddPartitions {...props} /> : <ChangeSetting name={subject} {...props} />
 }

@@ -1,12 +1,14 @@
 import { useRef } from 'preact/hooks'
+import { webhookNameOf } from '../../src/services/groups/port/name.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { LeaderCells } from '../ui/brokers.tsx'
 import { Spark } from '../ui/charts.tsx'
 import { boundText, bytesText, decimalText, durationText } from '../ui/format.ts'
-import { topicLink } from '../ui/links.ts'
+import { groupLink, topicLink } from '../ui/links.ts'
 import { rateSeries } from '../ui/rate-series.ts'
+import { StateName } from '../ui/verdict.tsx'
 import { retentionText } from './sentences.ts'
 import { isStandbyCopy } from '../../src/base/standby.ts'
 
@@ -16,6 +18,7 @@ const QUERY_LENGTH_MAX = 6_000
 
 export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'][] }) {
   const history = useHistory(topics.map(({ name }) => name).sort())
+  const troubled = useTroubledGroups()
   const hasArchives = topics.some(({ config }) => config.archive)
   return (
     <table class="topic-table">
@@ -48,6 +51,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
                     {isStandbyCopy({ config }) ? 'standby' : 'being restored'}
                   </span>
                 )}
+                <GroupMark groups={troubled.filter(({ topic }) => topic === name)} />
               </th>
               <td class="leaders">
                 <LeaderCells topic={name} leaders={stats?.leaders ?? []} cellsMax={10} />
@@ -67,6 +71,29 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
         })}
       </tbody>
     </table>
+  )
+}
+
+/** The groups that need attention, worst first, as far as one page has them. */
+function useTroubledGroups() {
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/groups', { params: { query: { sort: 'state' } }, signal }))
+  return (
+    useQuery('groups', load, REFRESH_MS).data?.items.filter(({ verdict }) => verdict.level !== 'ok') ?? []
+  )
+}
+
+function GroupMark({ groups: [worst, ...others] }: { groups: readonly Schemas['GroupSummary'][] }) {
+  if (worst === undefined) return null
+  const { topic, name, verdict } = worst
+  return (
+    <a class="group-mark small muted" href={groupLink(topic, name)} title={verdict.message}>
+      <b>
+        <StateName verdict={verdict} end=":" />
+      </b>{' '}
+      <span class="name">{webhookNameOf(name) ?? name}</span>{' '}
+      {others.length > 0 && <span class="faint">and {others.length} more</span>}
+    </a>
   )
 }
 

@@ -17,6 +17,7 @@ import { view, type ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { Archive } from './archive.tsx'
 import { Partitions } from './partitions.tsx'
+import { SchemaSentence } from './schema.tsx'
 import { stoppedText, summaryOf } from './sentences.ts'
 import { Settings } from './settings.tsx'
 import { useTopic, type LoadedTopic } from './use-topic.ts'
@@ -126,6 +127,7 @@ function Summary({ topic }: { topic: LoadedTopic }) {
         </>
       )}
       {summaryOf(topic)}
+      {topic.config.schema && <SchemaSentence topic={topic} />}
     </>
   )
 }

@@ -173,6 +173,13 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} of {{ $labels.topic }} is {{ $value | humanizeDuration }} behind.'
           runbook: 'Run `synod group show` to see whether its workers are missing, slow or failing.'
+      - alert: SynodGroupHasParkedRecords
+        expr: max by (job, topic, group) (synod_group_parked_records) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Group {{ $labels.group }} of {{ $labels.topic }} has {{ $value }} parked records, which no worker will get.'
+          runbook: 'Run `synod group errors` to see why. Then replay or dismiss them.'
       - alert: SynodGroupLosesRecords
         expr: max by (job, topic, group) (increase(synod_group_lost_records_total[15m])) > 0
         labels: { severity: critical }

@@ -421,6 +421,18 @@ export const ERRORS = {
       'A transaction tried to acknowledge records whose lease has ended, or that are already finished. It has stored nothing.',
     hint: 'Drop the outputs, and go on without acknowledging these records. The group delivers unfinished records again.',
   }),
+  'record-not-in-group': permanent({
+    title: 'The group has no such record',
+    cause:
+      'No record has this partition and offset, or the selection of the group does not match the record.',
+    hint: 'Use the partition and the offset from the receipt of the record, with a group of the same topic.',
+  }),
+  'record-unchanged': permanent({
+    title: 'The action applies to none of the records',
+    cause:
+      'Each named record is missing, or is in a state that the action does not take. For example, a job finished before it was parked.',
+    hint: 'Look up the state of the record. To retry a request whose response was lost, send the same Idempotency-Key both times.',
+  }),
   'invalid-delivery': permanent({
     title: 'The delivery is not valid',
     cause:

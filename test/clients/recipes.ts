@@ -181,7 +181,7 @@ test('docs/guides/schemas.md', async (t) => {
   writeFileSync(join(folder, 'test_models.py'), readFileSync('clients/python/tests/models_with_broker.py'))
   assert.match(
     await startPython(t, folder, ['-m', 'pytest'], { PATH: process.env['PATH']! }).ended,
-    / 3 passed in /,
+    / 4 passed in /,
   )
 })
 

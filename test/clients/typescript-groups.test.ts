@@ -254,14 +254,14 @@ test('describes whatever was thrown', () => {
     proxy,
     new TypeError('fetch\nfailed', { cause: refused }),
   ]
-  assert.deepEqual(thrown.map(reasonFor), [
-    'Error: again',
+  assert.deepEqual(thrown.map(reasonFor).map(withHere), [
+    'Error: again HERE',
     '{"status":"503"}',
     '{}',
     'The handler threw an empty text',
     'The handler threw Symbol(a)',
     'The handler threw a value of type object that cannot be printed.',
-    'TypeError: fetch failed <- AggregateError ECONNREFUSED <- Error: connect ::1',
+    'TypeError: fetch failed <- AggregateError ECONNREFUSED <- Error: connect ::1 HERE',
   ])
 })
 
@@ -273,13 +273,16 @@ test('`fail` takes its options, or anything else as the reason', () => {
     { reason: new Error('full'), delayMs: 5 },
     new PermanentFailure('full'),
   ]
-  assert.deepEqual(given.map(failureOf), [
-    { reason: 'full', delayMs: undefined, park: false },
-    { reason: 'Error: full', delayMs: undefined, park: false },
-    { reason: '{"status":429,"message":"full"}', delayMs: undefined, park: false },
-    { reason: 'Error: full', delayMs: 5, park: false },
-    { reason: 'PermanentFailure: full', delayMs: undefined, park: true },
-  ])
+  assert.deepEqual(
+    given.map(failureOf).map((each) => ({ ...each, reason: withHere(each.reason!) })),
+    [
+      { reason: 'full', delayMs: undefined, park: false },
+      { reason: 'Error: full HERE', delayMs: undefined, park: false },
+      { reason: '{"status":429,"message":"full"}', delayMs: undefined, park: false },
+      { reason: 'Error: full HERE', delayMs: 5, park: false },
+      { reason: 'PermanentFailure: full HERE', delayMs: undefined, park: true },
+    ],
+  )
 })
 
 test('does not acknowledge an input whose transaction got no response, or still runs', async (t) => {
@@ -370,3 +373,12 @@ test('says why it waits for the archive', async (t) => {
   await group.receive({ type: 'error', sid: 1, problem })
   assert.match(group.warnings.join(), /Cannot read archived records, still trying.*S3 does not respond/)
 })
+
+test('a long message does not push out the place', () => {
+  const reason = reasonFor(new Error('x'.repeat(300)))
+  assert.deepEqual([reason.length, withHere(reason).slice(-6)], [200, 'x HERE'])
+})
+
+function withHere(reason: string): string {
+  return reason.replace(/\(at typescript-groups\.test\.[jt]s:\d+\)$/, 'HERE')
+}

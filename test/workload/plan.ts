@@ -62,6 +62,8 @@ export interface Plan {
   readonly largeRate: number
   readonly mishaps: readonly Mishap[]
   readonly mishapRate: number
+  /** With `keyed-queues`: whether a client cancels jobs. */
+  readonly cancelsJobs: boolean
   /** Of Kafka's transactions (KIP-890). */
   readonly protocol: 1 | 2
   readonly transactionMs: number
@@ -112,6 +114,7 @@ export function drawPlan(random: Random): Plan {
     largeRate: random.pick([0, 0, 0.05]),
     mishaps: MISHAPS.filter(() => random.chance(0.6)),
     mishapRate: random.pick([0.03, 0.15]),
+    cancelsJobs: random.fork('cancels').chance(0.5),
     protocol: random.pick([1, 2] as const),
     transactionMs: random.pick([700, 2_000]),
     abortRate: random.pick([0.05, 0.4]),

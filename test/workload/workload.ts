@@ -1,5 +1,6 @@
 import type { Schemas } from 'synod-client/api'
 import type { Random } from '../support/random.ts'
+import { startCanceller } from './actors/canceller.ts'
 import { setClosed, startCloser } from './actors/closer.ts'
 import { startCopiers } from './actors/copiers.ts'
 import { noteArchive, startHistorian } from './actors/historian.ts'
@@ -107,6 +108,7 @@ export class Workload implements Run {
     await stage.startConsumer(() => startWorkers(stage))
     startWriters(stage)
     startOperators(stage)
+    if (stage.has('keyed-queues') && this.plan.cancelsJobs) startCanceller(stage)
     if (stage.has('copies')) stage.startConsumer(() => startCopiers(stage, this.#copy!))
     if (stage.has('archive')) startHistorian(stage)
     if (stage.has('closing')) startCloser(stage)

@@ -156,8 +156,10 @@ const (
 	ErrorCodeProducerFenced         ErrorCode = "producer-fenced"
 	ErrorCodeRateLimited            ErrorCode = "rate-limited"
 	ErrorCodeReassignmentInProgress ErrorCode = "reassignment-in-progress"
+	ErrorCodeRecordNotInGroup       ErrorCode = "record-not-in-group"
 	ErrorCodeRecordRemoved          ErrorCode = "record-removed"
 	ErrorCodeRecordTooLarge         ErrorCode = "record-too-large"
+	ErrorCodeRecordUnchanged        ErrorCode = "record-unchanged"
 	ErrorCodeReplicaBehind          ErrorCode = "replica-behind"
 	ErrorCodeReplicaDamaged         ErrorCode = "replica-damaged"
 	ErrorCodeRequestTimeout         ErrorCode = "request-timeout"
@@ -306,9 +308,13 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeReassignmentInProgress:
 		return true
+	case ErrorCodeRecordNotInGroup:
+		return true
 	case ErrorCodeRecordRemoved:
 		return true
 	case ErrorCodeRecordTooLarge:
+		return true
+	case ErrorCodeRecordUnchanged:
 		return true
 	case ErrorCodeReplicaBehind:
 		return true
@@ -656,6 +662,33 @@ func (e IssuerKind) Valid() bool {
 	case Certificate:
 		return true
 	case Jwt:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for JobState.
+const (
+	JobStateDelayed  JobState = "delayed"
+	JobStateFinished JobState = "finished"
+	JobStateParked   JobState = "parked"
+	JobStateRunning  JobState = "running"
+	JobStateWaiting  JobState = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the JobState enum.
+func (e JobState) Valid() bool {
+	switch e {
+	case JobStateDelayed:
+		return true
+	case JobStateFinished:
+		return true
+	case JobStateParked:
+		return true
+	case JobStateRunning:
+		return true
+	case JobStateWaiting:
 		return true
 	default:
 		return false
@@ -2149,6 +2182,9 @@ func (e PutValueParamsRedirect) Valid() bool {
 
 // ApiKey defines model for ApiKey.
 type ApiKey struct {
+	// Blocked The subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
@@ -2170,6 +2206,9 @@ type ApiKey struct {
 
 // ApiKeyChange defines model for ApiKeyChange.
 type ApiKeyChange struct {
+	// Blocked Replaces the list of subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// ExpiresAt When the API key expires. `null` means never.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
@@ -2185,6 +2224,9 @@ type ApiKeyChange struct {
 
 // ApiKeyDetails defines model for ApiKeyDetails.
 type ApiKeyDetails struct {
+	// Blocked The subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// CreatedAt When the API key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
@@ -2217,6 +2259,9 @@ type ApiKeyList struct {
 
 // ApiKeySpec defines model for ApiKeySpec.
 type ApiKeySpec struct {
+	// Blocked The subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// ExpiresAt When the API key expires. Default: never.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
@@ -2442,6 +2487,9 @@ type Caller struct {
 
 // ChangedApiKey defines model for ChangedApiKey.
 type ChangedApiKey struct {
+	// Blocked The subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
@@ -2562,6 +2610,9 @@ type ClusterChange struct {
 
 // CreatedApiKey defines model for CreatedApiKey.
 type CreatedApiKey struct {
+	// Blocked The subjects whose tokens are rejected.
+	Blocked *[]string `json:"blocked,omitempty"`
+
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
@@ -2620,11 +2671,11 @@ type Fetched struct {
 	// TopicId The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	TopicId string `json:"topicId"`
 
-	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 	Why *FetchedWhy `json:"why,omitempty"`
 }
 
-// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 type FetchedWhy string
 
 // GroupChange defines model for GroupChange.
@@ -2638,6 +2689,9 @@ type GroupChange struct {
 
 // GroupConfig defines model for GroupConfig.
 type GroupConfig struct {
+	// ConcurrencyPerKey The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+	ConcurrencyPerKey *int64 `json:"concurrencyPerKey"`
+
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic"`
 
@@ -2659,8 +2713,8 @@ type GroupConfig struct {
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order GroupConfigOrder `json:"order"`
 
-	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
-	RatePerSecond *int64 `json:"ratePerSecond"`
+	// RatePerSecond The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
+	RatePerSecond *float64 `json:"ratePerSecond"`
 
 	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs int64 `json:"retryMs"`
@@ -2674,6 +2728,9 @@ type GroupConfigOrder string
 
 // GroupConfigChange Omitted settings keep their values, or get their defaults in a new group.
 type GroupConfigChange struct {
+	// ConcurrencyPerKey The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+	ConcurrencyPerKey *int64 `json:"concurrencyPerKey,omitempty"`
+
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic,omitempty"`
 
@@ -2695,8 +2752,8 @@ type GroupConfigChange struct {
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order *GroupConfigChangeOrder `json:"order,omitempty"`
 
-	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
-	RatePerSecond *int64 `json:"ratePerSecond,omitempty"`
+	// RatePerSecond The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
+	RatePerSecond *float64 `json:"ratePerSecond,omitempty"`
 
 	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs *int64 `json:"retryMs,omitempty"`
@@ -2905,6 +2962,9 @@ type GroupStatus struct {
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
 
+	// HeldUntil A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that.
+	HeldUntil *time.Time `json:"heldUntil,omitempty"`
+
 	// Id Changes if the group is deleted and created again.
 	Id string `json:"id"`
 
@@ -2979,6 +3039,9 @@ type GroupSummary struct {
 
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
+
+	// HeldUntil A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that.
+	HeldUntil *time.Time `json:"heldUntil,omitempty"`
 
 	// Kafka Present for a group of Kafka’s consumers. `classic`: it has members of the classic protocol, which ignore a pause. `consumer`: it has members of KIP-848. `offsets`: Kafka’s consumers created it, and it has no members.
 	Kafka *GroupSummaryKafka `json:"kafka,omitempty"`
@@ -3222,6 +3285,39 @@ type IssuerSpec struct {
 
 	// SubjectClaim The claim that names the caller. Default: `sub`.
 	SubjectClaim *string `json:"subjectClaim,omitempty"`
+}
+
+// JobState `waiting`: in line for a worker. `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. `finished`: acknowledged, dismissed, moved to the dead-letter topic, or skipped by a seek or by the start of the group.
+type JobState string
+
+// JobStatus defines model for JobStatus.
+type JobStatus struct {
+	// Attempts How often the record was tried.
+	Attempts int64 `json:"attempts"`
+
+	// Holder Running: the name of the worker, if it gave one.
+	Holder *string `json:"holder,omitempty"`
+
+	// LeasedAt Running: since when. Omitted for members, which report only positions.
+	LeasedAt *time.Time `json:"leasedAt,omitempty"`
+
+	// NextAttemptAt Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
+
+	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
+	Offset int64 `json:"offset"`
+
+	// ParkedAt Parked: since when.
+	ParkedAt *time.Time `json:"parkedAt,omitempty"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// Reason Why the last attempt failed.
+	Reason *string `json:"reason,omitempty"`
+
+	// State `waiting`: in line for a worker. `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. `finished`: acknowledged, dismissed, moved to the dead-letter topic, or skipped by a seek or by the start of the group.
+	State JobState `json:"state"`
 }
 
 // JsonWebKeySet The public keys. Brokers then fetch nothing.
@@ -3533,7 +3629,7 @@ type Page struct {
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
 
-	// Until The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+	// Until The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
 	Until *string `json:"until,omitempty"`
 
 	// UpToDate There was nothing more to read.
@@ -3717,7 +3813,7 @@ type Receipt struct {
 
 // RecordAction defines model for RecordAction.
 type RecordAction struct {
-	// Action `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+	// Action `retry` makes delayed records due now. `park` sets waiting, delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
 	Action RecordActionAction `json:"action"`
 
 	// Error Only records whose last failure had this reason, or one that differs only in ids and numbers.
@@ -3730,7 +3826,7 @@ type RecordAction struct {
 	State *RecordActionState `json:"state,omitempty"`
 }
 
-// RecordActionAction `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+// RecordActionAction `retry` makes delayed records due now. `park` sets waiting, delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
 type RecordActionAction string
 
 // RecordActionState `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator.
@@ -3744,7 +3840,7 @@ type RecordInput struct {
 	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
 	ContentType *string `json:"contentType,omitempty"`
 
-	// ExpectedKeyOffset Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+	// ExpectedKeyOffset Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
 	ExpectedKeyOffset *int64 `json:"expectedKeyOffset,omitempty"`
 
 	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
@@ -3764,6 +3860,9 @@ type RecordInput struct {
 
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
+
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *int64 `json:"priority,omitempty"`
 
 	// Text Instead of `value`: a string.
 	Text *string `json:"text,omitempty"`
@@ -3942,6 +4041,9 @@ type Schedule struct {
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
 
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *int64 `json:"priority,omitempty"`
+
 	// Problem Present while it is stopped, because its owner has lost a right. It keeps its record.
 	Problem *string `json:"problem,omitempty"`
 
@@ -4022,6 +4124,9 @@ type ScheduleInput struct {
 
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
+
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *int64 `json:"priority,omitempty"`
 
 	// Text Instead of `value`: a string.
 	Text *string `json:"text,omitempty"`
@@ -4111,6 +4216,9 @@ type Settlement struct {
 
 	// Failed Records to try again, or to park after their last attempt.
 	Failed *[]SettlementFailure `json:"failed,omitempty"`
+
+	// HoldGroup Queues only: no worker gets any record until the released ones are due, as after a 429 from an API.
+	HoldGroup *bool `json:"holdGroup,omitempty"`
 
 	// Released Records to deliver again after `delayMs`. This does not count as an attempt.
 	Released *[]string `json:"released,omitempty"`
@@ -4284,6 +4392,21 @@ type Token struct {
 	Token string `json:"token"`
 }
 
+// TokenLimits The limits of the token’s `subject`, which all its tokens share. An omitted limit is a quarter of the API key’s, and none exceeds the key’s.
+type TokenLimits struct {
+	// ProduceBytesPerSecond Produced bytes per second, at each broker.
+	ProduceBytesPerSecond *int64 `json:"produceBytesPerSecond,omitempty"`
+
+	// ReadBytesPerSecond Read bytes per second, at each broker.
+	ReadBytesPerSecond *int64 `json:"readBytesPerSecond,omitempty"`
+
+	// RequestsPerSecond Requests per second, at each broker.
+	RequestsPerSecond *int64 `json:"requestsPerSecond,omitempty"`
+
+	// Streams Open WebSockets, streams and ingests, at each broker.
+	Streams *int64 `json:"streams,omitempty"`
+}
+
 // TokenSpec defines model for TokenSpec.
 type TokenSpec struct {
 	// ExpiresInMs The lifetime. Default: one hour.
@@ -4292,7 +4415,10 @@ type TokenSpec struct {
 	// Grants A subset of the API key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
 	Grants *[]string `json:"grants,omitempty"`
 
-	// Subject Names the token’s user in the audit log: up to 128 ASCII characters without spaces.
+	// Limits The limits of the token’s `subject`, which all its tokens share. An omitted limit is a quarter of the API key’s, and none exceeds the key’s.
+	Limits *TokenLimits `json:"limits,omitempty"`
+
+	// Subject Names the token’s user, for limits, blocking and the audit log: up to 128 ASCII characters without spaces.
 	Subject *string `json:"subject,omitempty"`
 }
 
@@ -4395,6 +4521,9 @@ type TopicConfig struct {
 
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner TopicConfigPartitioner `json:"partitioner"`
+
+	// Priorities The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+	Priorities *int64 `json:"priorities"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes"`
@@ -4501,6 +4630,9 @@ type TopicConfigChange struct {
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
 
+	// Priorities The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+	Priorities *int64 `json:"priorities,omitempty"`
+
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes,omitempty"`
 
@@ -4564,7 +4696,7 @@ type TopicPage struct {
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
 
-	// Until The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move.
+	// Until The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move.
 	Until *string `json:"until,omitempty"`
 
 	// UpToDate There was nothing more to read in any partition.
@@ -4703,6 +4835,9 @@ type TransactionRecord struct {
 
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
+
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *int64 `json:"priority,omitempty"`
 
 	// Text Instead of `value`: a string.
 	Text *string `json:"text,omitempty"`
@@ -5002,6 +5137,9 @@ type FromQuery = string
 // GroupPath The name of a consumer group, with at most 255 bytes.
 type GroupPath = string
 
+// HoldGroupQuery Queues only: no worker gets any record until the released ones are due, as after a 429 from an API.
+type HoldGroupQuery = bool
+
 // IdempotencyKeyHeader Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
 type IdempotencyKeyHeader = string
 
@@ -5065,6 +5203,9 @@ type PartitionQuery = int64
 // PrefixQuery List only names with this prefix.
 type PrefixQuery = string
 
+// PriorityQuery For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+type PriorityQuery = int64
+
 // ProducerEpochHeader A higher epoch fences producers with the same id and a lower epoch.
 type ProducerEpochHeader = int64
 
@@ -5107,7 +5248,7 @@ type TicketQuery = string
 // TopicPath The name of a topic.
 type TopicPath = string
 
-// UntilQuery The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+// UntilQuery The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
 type UntilQuery = string
 
 // WaitQuery How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
@@ -5289,7 +5430,7 @@ type FollowEventsParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
 	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Partition Read only this partition.
@@ -5391,6 +5532,9 @@ type FetchRecordsParams struct {
 	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
 	Delay *DelayQuery `form:"delay,omitempty" json:"delay,omitempty"`
 
+	// HoldGroup Queues only: no worker gets any record until the released ones are due, as after a 429 from an API.
+	HoldGroup *HoldGroupQuery `form:"holdGroup,omitempty" json:"holdGroup,omitempty"`
+
 	// Reason Shown to operators. The broker keeps the first 200 bytes.
 	Reason *ReasonQuery `form:"reason,omitempty" json:"reason,omitempty"`
 
@@ -5439,6 +5583,9 @@ type FetchNextParams struct {
 	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
 	Delay *DelayQuery `form:"delay,omitempty" json:"delay,omitempty"`
 
+	// HoldGroup Queues only: no worker gets any record until the released ones are due, as after a 429 from an API.
+	HoldGroup *HoldGroupQuery `form:"holdGroup,omitempty" json:"holdGroup,omitempty"`
+
 	// Reason Shown to operators. The broker keeps the first 200 bytes.
 	Reason *ReasonQuery `form:"reason,omitempty" json:"reason,omitempty"`
 
@@ -5484,6 +5631,12 @@ type ListGroupRecordsParams struct {
 
 // ListGroupRecordsParamsState defines parameters for ListGroupRecords.
 type ListGroupRecordsParamsState string
+
+// ChangeGroupRecordsParams defines parameters for ChangeGroupRecords.
+type ChangeGroupRecordsParams struct {
+	// IdempotencyKey A retry with the same key and body gets the result of the first request.
+	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+}
 
 // SeekGroupParams defines parameters for SeekGroup.
 type SeekGroupParams struct {
@@ -5538,6 +5691,9 @@ type ProduceLinesParams struct {
 	// Partition The target partition. By default it is chosen by key, or round-robin.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *PriorityQuery `form:"priority,omitempty" json:"priority,omitempty"`
+
 	// Acks `all` waits for every in-sync replica, in addition to a majority.
 	Acks *ProduceLinesParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
 
@@ -5571,7 +5727,7 @@ type ReadPageParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
 	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
@@ -5646,7 +5802,7 @@ type ReadTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
 	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
@@ -5705,6 +5861,9 @@ type ProduceRecordParams struct {
 
 	// Partition The target partition. By default it is chosen by key, or round-robin.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+
+	// Priority For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+	Priority *PriorityQuery `form:"priority,omitempty" json:"priority,omitempty"`
 
 	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
 	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
@@ -5787,7 +5946,7 @@ type StreamTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet.
+	// Until The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one.
 	Until *UntilQuery `form:"until,omitempty" json:"until,omitempty"`
 
 	// Partition Read only this partition.
@@ -6414,7 +6573,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
 	GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UpdateApiKeyWithBody Change the grants, limits, name or expiry of an API key
+	// UpdateApiKeyWithBody Change the grants, limits, blocked subjects, name or expiry of an API key
 	//
 	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
@@ -6423,7 +6582,7 @@ type ClientInterface interface {
 	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
 	UpdateApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of an API key
+	// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, blocked subjects, name or expiry of an API key
 	//
 	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
@@ -6899,21 +7058,28 @@ type ClientInterface interface {
 
 	// ChangeGroupRecordsWithBody Retry, park, replay or dismiss records
 	//
-	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ChangeGroupRecords Retry, park, replay or dismiss records
 	//
-	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetGroupRecord Show the state of one job
+	//
+	// Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records/{record} (the `GetGroupRecord` operationId).
+	GetGroupRecord(ctx context.Context, topic TopicPath, group GroupPath, record string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SeekGroupWithBody Move a consumer group to another position
 	//
@@ -7388,7 +7554,7 @@ func (c *Client) GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ..
 	return c.Client.Do(req)
 }
 
-// UpdateApiKeyWithBody Change the grants, limits, name or expiry of an API key
+// UpdateApiKeyWithBody Change the grants, limits, blocked subjects, name or expiry of an API key
 //
 // A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
@@ -7407,7 +7573,7 @@ func (c *Client) UpdateApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, pa
 	return c.Client.Do(req)
 }
 
-// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of an API key
+// UpdateApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, blocked subjects, name or expiry of an API key
 //
 // A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
@@ -8483,13 +8649,13 @@ func (c *Client) ListGroupRecords(ctx context.Context, topic TopicPath, group Gr
 
 // ChangeGroupRecordsWithBody Retry, park, replay or dismiss records
 //
-// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewChangeGroupRecordsRequestWithBody(c.Server, topic, group, contentType, body)
+func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangeGroupRecordsRequestWithBody(c.Server, topic, group, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8502,13 +8668,30 @@ func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath
 
 // ChangeGroupRecords Retry, park, replay or dismiss records
 //
-// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *Client) ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewChangeGroupRecordsRequest(c.Server, topic, group, body)
+func (c *Client) ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangeGroupRecordsRequest(c.Server, topic, group, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetGroupRecord Show the state of one job
+//
+// Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/records/{record} (the `GetGroupRecord` operationId).
+func (c *Client) GetGroupRecord(ctx context.Context, topic TopicPath, group GroupPath, record string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetGroupRecordRequest(c.Server, topic, group, record)
 	if err != nil {
 		return nil, err
 	}
@@ -12002,6 +12185,18 @@ func NewFetchRecordsRequest(server string, topic TopicPath, group GroupPath, par
 
 		}
 
+		if params.HoldGroup != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "holdGroup", *params.HoldGroup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Reason != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "reason", *params.Reason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -12277,6 +12472,18 @@ func NewFetchNextRequest(server string, topic TopicPath, group GroupPath, params
 
 		}
 
+		if params.HoldGroup != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "holdGroup", *params.HoldGroup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Reason != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "reason", *params.Reason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -12491,18 +12698,18 @@ func NewListGroupRecordsRequest(server string, topic TopicPath, group GroupPath,
 }
 
 // NewChangeGroupRecordsRequest calls the generic ChangeGroupRecords builder with application/json body
-func NewChangeGroupRecordsRequest(server string, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody) (*http.Request, error) {
+func NewChangeGroupRecordsRequest(server string, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, body ChangeGroupRecordsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewChangeGroupRecordsRequestWithBody(server, topic, group, "application/json", bodyReader)
+	return NewChangeGroupRecordsRequestWithBody(server, topic, group, params, "application/json", bodyReader)
 }
 
 // NewChangeGroupRecordsRequestWithBody constructs an http.Request for the ChangeGroupRecords method, with any body, and a specified content type
-func NewChangeGroupRecordsRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+func NewChangeGroupRecordsRequestWithBody(server string, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -12540,6 +12747,69 @@ func NewChangeGroupRecordsRequestWithBody(server string, topic TopicPath, group 
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetGroupRecordRequest constructs an http.Request for the GetGroupRecord method
+func NewGetGroupRecordRequest(server string, topic TopicPath, group GroupPath, record string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam2 string
+
+	pathParam2, err = runtime.StyleParamWithOptions("simple", false, "record", record, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/records/%s", pathParam0, pathParam1, pathParam2)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
 
 	return req, nil
 }
@@ -12874,6 +13144,18 @@ func NewProduceLinesRequestWithBody(server string, topic TopicPath, params *Prod
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Priority != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "priority", *params.Priority, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -13841,6 +14123,18 @@ func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *Pro
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Priority != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "priority", *params.Priority, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -15808,7 +16102,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
 	GetApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*GetApiKeyResponse, error)
 
-	// UpdateApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of an API key
+	// UpdateApiKeyWithBodyWithResponse Change the grants, limits, blocked subjects, name or expiry of an API key
 	//
 	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
@@ -15817,7 +16111,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `UpdateApiKey` operationId).
 	UpdateApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *UpdateApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateApiKeyResponse, error)
 
-	// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of an API key
+	// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, blocked subjects, name or expiry of an API key
 	//
 	// A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 	//
@@ -16359,21 +16653,30 @@ type ClientWithResponsesInterface interface {
 
 	// ChangeGroupRecordsWithBodyWithResponse Retry, park, replay or dismiss records
 	//
-	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+	ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
 
 	// ChangeGroupRecordsWithResponse Retry, park, replay or dismiss records
 	//
-	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+	ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+
+	// GetGroupRecordWithResponse Show the state of one job
+	//
+	// Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records/{record} (the `GetGroupRecord` operationId).
+	GetGroupRecordWithResponse(ctx context.Context, topic TopicPath, group GroupPath, record string, reqEditors ...RequestEditorFn) (*GetGroupRecordResponse, error)
 
 	// SeekGroupWithBodyWithResponse Move a consumer group to another position
 	//
@@ -19478,6 +19781,54 @@ func (r ChangeGroupRecordsResponse) ContentType() string {
 	return ""
 }
 
+type GetGroupRecordResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *JobStatus
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetGroupRecordResponse) GetJSON200() *JobStatus {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetGroupRecordResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetGroupRecordResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetGroupRecordResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetGroupRecordResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetGroupRecordResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // SeekGroupResponse200Headers the declared response headers of an HTTP 200 response for SeekGroup
 type SeekGroupResponse200Headers struct {
 	ETag string
@@ -21419,7 +21770,7 @@ func (c *ClientWithResponses) GetApiKeyWithResponse(ctx context.Context, apiKey 
 	return ParseGetApiKeyResponse(rsp)
 }
 
-// UpdateApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of an API key
+// UpdateApiKeyWithBodyWithResponse Change the grants, limits, blocked subjects, name or expiry of an API key
 //
 // A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
@@ -21434,7 +21785,7 @@ func (c *ClientWithResponses) UpdateApiKeyWithBodyWithResponse(ctx context.Conte
 	return ParseUpdateApiKeyResponse(rsp)
 }
 
-// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of an API key
+// UpdateApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, blocked subjects, name or expiry of an API key
 //
 // A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
 //
@@ -22336,13 +22687,13 @@ func (c *ClientWithResponses) ListGroupRecordsWithResponse(ctx context.Context, 
 
 // ChangeGroupRecordsWithBodyWithResponse Retry, park, replay or dismiss records
 //
-// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
-	rsp, err := c.ChangeGroupRecordsWithBody(ctx, topic, group, contentType, body, reqEditors...)
+func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+	rsp, err := c.ChangeGroupRecordsWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -22351,17 +22702,32 @@ func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context
 
 // ChangeGroupRecordsWithResponse Retry, park, replay or dismiss records
 //
-// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
-	rsp, err := c.ChangeGroupRecords(ctx, topic, group, body, reqEditors...)
+func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ChangeGroupRecordsParams, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+	rsp, err := c.ChangeGroupRecords(ctx, topic, group, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
 	return ParseChangeGroupRecordsResponse(rsp)
+}
+
+// GetGroupRecordWithResponse Show the state of one job
+//
+// Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/records/{record} (the `GetGroupRecord` operationId).
+func (c *ClientWithResponses) GetGroupRecordWithResponse(ctx context.Context, topic TopicPath, group GroupPath, record string, reqEditors ...RequestEditorFn) (*GetGroupRecordResponse, error) {
+	rsp, err := c.GetGroupRecord(ctx, topic, group, record, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetGroupRecordResponse(rsp)
 }
 
 // SeekGroupWithBodyWithResponse Move a consumer group to another position
@@ -25263,6 +25629,39 @@ func ParseChangeGroupRecordsResponse(rsp *http.Response) (*ChangeGroupRecordsRes
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RecordsChanged
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetGroupRecordResponse parses an HTTP response from a GetGroupRecordWithResponse call
+func ParseGetGroupRecordResponse(rsp *http.Response) (*GetGroupRecordResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetGroupRecordResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest JobStatus
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -1,4 +1,4 @@
-"""Dataclasses and pydantic models as values, with a real broker. test/clients/recipes.ts runs it."""
+"""Dataclasses and pydantic models as values, and single jobs, with a real broker. test/clients/recipes.ts runs it."""
 
 import asyncio
 from dataclasses import dataclass, field
@@ -72,6 +72,23 @@ class ModelsTest(IsolatedAsyncioTestCase):
         async with self.client.subscribe_batches("read", model=Order, on_invalid=errors.append) as batches:
             self.assertEqual([each.value for each in (await anext(batches)).records], [ORDER])
         self.assertEqual([error.offset for error in errors], [0, 0])
+
+    async def test_a_waiting_job_is_cancelled_once(self) -> None:
+        await self.client.create_topic("mails")
+        await self.client.produce("mails", [NewRecord.json(1)])
+        stop = asyncio.Event()
+
+        async def handle(record: GroupRecord[Any]) -> None:
+            stop.set()
+
+        await self.client.work("mails", handle, group="g", mode="queue", stop=stop)
+        [receipt] = await self.client.produce("mails", [NewRecord.json(2)])
+        jobs = self.client.jobs("mails", "g")
+        await jobs.cancel(receipt)
+        status = await jobs.get(receipt)
+        self.assertEqual((status.state, type(status.parked_at)), ("parked", datetime))
+        with self.assertRaisesRegex(SynodProblem, "already parked"):
+            await jobs.cancel(receipt)
 
     async def test_a_worker_fails_an_invalid_record_without_its_handler(self) -> None:
         await self.fill("jobs")

@@ -125,7 +125,9 @@ class GroupsTest(IsolatedAsyncioTestCase):
 
         with self.assertLogs("synod_client"), self.assertRaises(SystemExit):
             await self.client.work("t", handle, group="g", concurrency=2)
-        self.assertEqual(self.sent("failed"), [[{"record": "0@1", "reason": "SystemExit: 3"}]])
+        [[failure]] = self.sent("failed")
+        self.assertRegex(failure.pop("reason"), r"^SystemExit: 3 \(at test_groups.py:\d+\)$")
+        self.assertEqual(failure, {"record": "0@1"})
         self.assertEqual(self.sent("done"), [["0@0"]])
 
     async def test_returns_at_the_deadline_although_a_handler_swallows_its_cancellation(self) -> None:

@@ -31,6 +31,7 @@ import {
 import type { GroupRecord } from './groups/lease.ts'
 import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
+import { Jobs } from './jobs.ts'
 import { checked, OPTIONS } from './known-options.ts'
 import type {
   CallOptions,
@@ -84,6 +85,7 @@ export type {
 export { PermanentFailure } from './groups/failure.ts'
 export { LeaseLost, type FailOptions, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
+export type * from './jobs.ts'
 export type * from './options.ts'
 export { NoResponse, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
@@ -142,6 +144,8 @@ export interface SynodClient {
   ): Promise<ScheduleReceipt>
   /** Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. */
   schedules(topic: string): Schedules
+  /** Gets the state of single jobs of a consumer group, and cancels them, by their receipts. */
+  jobs(topic: string, group: string): Jobs
   /**
    * Stores up to 1,000 records in any topics, and acknowledges the records in `done`: all of it, or nothing. Resolves with one
    * receipt for each record, in order. Rejects with `delivery-lost` if this worker no longer holds a record of `done`.
@@ -313,6 +317,7 @@ export function createSynodClient(
     workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, typed(handler)),
     produceLater: async (topic, record, due, more = {}) =>
       new Schedules(brokers, topic).put(drawKey(), record, due, checked(more, OPTIONS.call)),
+    jobs: (topic, group) => new Jobs(brokers, topic, group),
     schedules: (topic) => new Schedules(brokers, topic),
     values: (topic) => new Values(brokers, topic),
     writer: writersOf(brokers),

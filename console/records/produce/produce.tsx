@@ -5,6 +5,7 @@ import type { Schemas } from '../../api/types.ts'
 import { Button } from '../../ui/controls.tsx'
 import { useShortcut } from '../../ui/shortcuts.ts'
 import { EMPTY_DRAFT, type Draft } from './draft.ts'
+import { exampleValue } from './example-value.ts'
 import { ProduceDialog } from './produce-dialog.tsx'
 
 const opened = signal<Draft | undefined>(undefined)
@@ -30,7 +31,14 @@ export function Produce({ topic }: { topic: Schemas['Topic'] }) {
       <Button look="primary" needs={needs} onClick={() => openProduce()}>
         Produce <kbd aria-hidden="true">p</kbd>
       </Button>
-      {opened.value && <ProduceDialog topic={topic} initial={opened.value} onClose={close} />}
+      {opened.value && <ProduceDialog topic={topic} initial={filled(opened.value, topic)} onClose={close} />}
     </>
   )
+}
+
+/** An empty form starts with a value in the shape of the topic's schema. */
+function filled(draft: Draft, { config: { schema } }: Schemas['Topic']): Draft {
+  return draft === EMPTY_DRAFT && schema
+    ? { ...draft, value: JSON.stringify(exampleValue(schema), null, 2) }
+    : draft
 }

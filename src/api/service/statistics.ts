@@ -20,6 +20,10 @@ export function readHistogram({ service, meter, ports }: Caller, topic: Topic, q
   return service.queues.statistics.run(meter.holder, () => ports.statistics.histogram(topic, query))
 }
 
+export function readRefusals({ service, meter, ports }: Caller, topic: Topic) {
+  return service.queues.statistics.run(meter.holder, () => ports.statistics.refusals(topic))
+}
+
 export function checkBrokerStop({ service, meter, ports }: Caller, id: BrokerId) {
   return service.queues.stopChecks.run(meter.holder, () => ports.cluster.checkStop(id))
 }

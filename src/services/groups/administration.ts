@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { configError, groupConfigDiffers, hasCode, overloaded, withSideEffects } from '../../base/errors.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { withStartDeadline } from '../../replication/routing/call.ts'
@@ -11,10 +12,11 @@ import type {
   RecordQuery,
 } from './port/groups.ts'
 import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
-import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
+import type { GroupInfo, GroupPosition, RecordAction, RecordId, RecordState } from './port/status.ts'
 import { requireWhole, requireRestoring } from '../log/port/copy.ts'
 import { areDeadLettersStopped, ownedDeadLetters } from './coordinator/dead-letters.ts'
 import { groupNotFound, type CoordinatorHost, type GroupKey } from './coordinator/leadership.ts'
+import { jobStatus } from './coordinator/reports/job-status.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
 import { describeGroup } from './coordinator/reports/status.ts'
 import { cycleCheck } from './dead-letter-cycles.ts'
@@ -64,6 +66,9 @@ function defineCalls(shards: ShardRouter) {
       'groups.records',
       'read-only',
       (coordinator, [key, query]: [GroupKey, RecordQuery]) => listRecords(coordinator, key, query),
+    ),
+    job: shards.define('groups.job', 'read-only', ({ leadership }, [key, id]: [GroupKey, RecordId]) =>
+      jobStatus(leadership, key, id),
     ),
     errors: shards.define(
       'groups.errors',
@@ -138,6 +143,7 @@ export class Administration {
     const { topic, holder } = ref
     requireRestoring(topic)
     const starts: GroupPosition[] = []
+    const ends: GroupPosition[] = []
     for (const { partition, nextOffset } of copy.positions) {
       // Look up the log end only for partitions that exist. `#createNew` rejects any other partition later.
       const end =
@@ -150,6 +156,7 @@ export class Administration {
               holder,
             )
           : 0
+      ends.push({ partition, nextOffset: end })
       starts.push({ partition, nextOffset: Math.min(nextOffset, end) })
     }
     const wasDeleted = await this.delete(ref, undefined).then(
@@ -163,7 +170,7 @@ export class Administration {
     const { group, created } = await this.#createNew(
       ref,
       { ...copy, starts },
-      { request, restored: { paused, progress } },
+      { request, restored: { paused, progress, ends } },
     ).catch((error: unknown) => {
       throw wasDeleted ? withSideEffects('The earlier copy of the group is deleted', error) : error
     })
@@ -213,13 +220,25 @@ export class Administration {
     return this.#shards.call(ref, this.#calls.records, [groupKey(ref), query])
   }
 
+  job(ref: GroupRef, record: RecordId) {
+    return this.#shards.call(ref, this.#calls.job, [groupKey(ref), record])
+  }
+
   errors(ref: GroupRef, state: RecordState) {
     return this.#shards.call(ref, this.#calls.errors, [groupKey(ref), state])
   }
 
-  async act(ref: GroupRef, action: RecordAction, records: ActRequest['records']): Promise<number> {
+  async act(
+    ref: GroupRef,
+    action: RecordAction,
+    records: ActRequest['records'],
+    idempotencyKey?: string,
+  ): Promise<number> {
     const { id } = await this.#mustFind(ref)
-    const request = { key: groupKey({ ...ref, id }), request: this.#host.newId(), action, records }
+    // The id covers the whole request, so that a key that is used again cannot report the result of another action.
+    const keyed =
+      idempotencyKey && hash('sha256', JSON.stringify([idempotencyKey, action, records]), 'base64url')
+    const request = { key: groupKey({ ...ref, id }), request: keyed ?? this.#host.newId(), action, records }
     return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
 

@@ -20,6 +20,9 @@ import type {
   TopicStats,
 } from './port/statistics.ts'
 
+/** Bounds the counts of refusals, which would otherwise pile up for deleted topics. */
+const REFUSING_TOPICS_MAX = 20_000
+
 export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: DiskStats): Statistics {
   const { calls } = node.router
   const throttle = new Throttle(node.clock)
@@ -35,6 +38,7 @@ export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: Di
     return calls.askAll(brokers, brokerCall, undefined, { timeoutMs: ASK_TIMEOUT_MS })
   }
   return {
+    ...schemaRefusals(node),
     async topics(topics) {
       const view = await survey.recent('all')
       return throttle.run(() => topics.map((topic) => topicStats(view, topic)))
@@ -50,6 +54,34 @@ export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: Di
       sizeBytes: disk.sizeBytes,
       replicaBytes: (group) => node.store.groupBytes(group),
     }),
+  }
+}
+
+function schemaRefusals({
+  router: { calls },
+  metadata,
+}: Node<Metadata>): Pick<Statistics, 'countRefusal' | 'refusals'> {
+  /** By topic id. The topic whose last refusal is oldest comes first. */
+  const counts = new Map<string, number>()
+  const call = calls.define<string, number>({
+    name: 'schema-refusals',
+    request: jsonCodec(z.string()),
+    effect: 'read-only',
+    run: (id) => counts.get(id) ?? 0,
+  })
+  return {
+    countRefusal({ id }) {
+      const count = counts.get(id) ?? 0
+      counts.delete(id)
+      counts.set(id, count + 1)
+      if (counts.size > REFUSING_TOPICS_MAX) counts.delete(counts.keys().next().value!)
+    },
+    async refusals(topic) {
+      const brokers = metadata.brokers().map(({ id }) => id)
+      const replies = await calls.askAll(brokers, call, topic.id, { timeoutMs: ASK_TIMEOUT_MS })
+      const count = [...replies.values()].reduce((sum, each) => sum + each, 0)
+      return { count, incomplete: replies.size < brokers.length }
+    },
   }
 }
 

@@ -84,6 +84,7 @@ test('synod group', async (t) => {
       assert.equal((await run(`records ${name} g --state parked --json`)).split('\n').length, 101)
       assert.match(await run(`seek ${name} g --to latest --dry-run`), /same position/)
       assert.equal(await run(`replay ${name} g 0@1 0@999`), 'Replayed 1 record.\n1 record was not parked.')
+      assert.equal(await run(`job ${name} g 0@1`), 'Record 0@1: waiting.')
       assert.equal(await run(`dismiss ${name} g --all --yes`), 'Dismissed 100 records.')
     },
   )

@@ -87,6 +87,10 @@ export class GroupCommands {
         request: this.#request(),
         action: draw.pick(['retry', 'park', 'replay', 'dismiss'] as const),
         runs: this.#runs(group),
+        waiting: draw.maybe(
+          this.#runs(group).map(([partition, offset]) => ({ partition, offset, key: draw.maybe(1) })),
+        ),
+        isNamed: draw.chance(0.5),
       })),
       refill: () => this.#refill(),
       join: to((group) => ({ ...member(group), isResumed: draw.chance(0.3) })),
@@ -145,7 +149,7 @@ export class GroupCommands {
       } as const,
       partitions,
       starts,
-      restored: draw.maybe({ paused: false, progress }),
+      restored: draw.maybe({ paused: false, progress, ends: [{ partition: 0, nextOffset: this.#base + 4 }] }),
     }
   }
 
@@ -178,6 +182,7 @@ export class GroupCommands {
         isParked: draw.chance(0.3),
         timeMs: draw.near(0),
       })),
+      cancellations: draw.list(3, () => ({ ...place(), offset: offset() })),
       backlogs: draw.list(4, () => ({
         ...place(),
         from: offset(),

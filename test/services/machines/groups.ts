@@ -69,6 +69,7 @@ function checkPartition({
   owner,
   records,
   backlogs,
+  cancellations,
   metadata = '',
   stagedCount,
 }: GroupPartition): void {
@@ -79,8 +80,9 @@ function checkPartition({
   if (records === undefined) return
   const open = [...records.byOffset].sort(([a], [b]) => a - b)
   assert.ok(
-    group.mode === 'ordered' || open.at(-1)![0] < next,
-    'The open records of a queue are below its position.',
+    group.mode === 'ordered' ||
+      open.every(([offset, { state }]) => (cancellations?.has(offset) ? state === 'parked' : offset < next)),
+    'The open records of a queue are below its position, or cancelled and parked.',
   )
   const { concurrencyPerKey, order } = group.config
   const limit = concurrencyPerKey ?? (order === 'key' ? 1 : Infinity)

@@ -33,6 +33,7 @@ type BrokerRule =
   | 'history'
   | 'operation'
   | 'rejection'
+  | 'cancellation'
   | 'metadata'
   | 'watermark'
   | 'retention'

@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
+import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { startLocalDev } from '../../support/local-broker.ts'
-import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  findingsInBothLooks,
+  openPage,
+  startBrowser,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
 const GROUP = '/v1/topics/emails/groups/mailer'
@@ -94,6 +101,61 @@ test('why is this job stuck?', WITH_BROWSER, async (t) => {
     await follow('Consumer groups')
     await see('1 of 2 groups needs attention.')
     assert.deepEqual(await page.locator('.row-link').allInnerTexts(), ['mailer', 'archive'])
+  })
+
+  await t.test('a waiting job is cancelled, and its key leads to its state in each group', async () => {
+    await ask(url, 'POST /v1/topics/emails/batches', { records: [{ key: 'user-0', value: 'again' }] })
+    await follow('Topics')
+    await follow(/^Failing: mailer/)
+    await see(/attempts have all failed/)
+    await follow('Waiting 1')
+    await act('Park: 0@30', 'Park')
+    await see('No record waits for a worker.')
+    await page.getByLabel('Find a job by its key').fill('user-0')
+    await page.keyboard.press('Enter')
+    await page.getByRole('row', { name: /0@30 .* Parked .* before any attempt/ }).waitFor()
+    await page.getByRole('row', { name: /0@0 .* Delayed after 1 attempt.* order 0 not found/ }).waitFor()
+    assert.deepEqual(await findingsInBothLooks(page), [])
+    await follow('0@30')
+    await see(/archive Waiting/)
+    await see(/mailer Parked/)
+    assert.deepEqual(await accessibilityFindings(page), [])
+  })
+
+  await t.test('the chart has the share of failed attempts', async () => {
+    await eventually(async () =>
+      assert.match(JSON.stringify(await ask(url, `GET ${GROUP}/lag`)), /"failed":29/),
+    )
+    await ask(url, `POST ${GROUP}/records`, { action: 'retry', records: ['0@4', '0@5', '0@6', '0@7'] })
+    await ask(url, `POST ${GROUP}/settle`, {
+      delivery: (await lease('')).delivery,
+      done: ['0@4'],
+      rest: 'failed',
+    })
+    await follow('mailer')
+    await see(/About \d+% of its recent attempts have failed/)
+    await see(/^\d+ failed \((75|96)%\)/)
+  })
+
+  await t.test('a schema is set, fills the produce form, and counts its refusals', async () => {
+    const properties = {
+      to: { type: 'string', minLength: 1 },
+      replies: { type: 'array', items: { $ref: '#' } },
+    }
+    await page.goto(`${url}/console/topics/emails#tab=settings`)
+    await page.getByRole('button', { name: 'Change the schema' }).click()
+    await dialog.getByLabel('JSON Schema').fill(JSON.stringify({ title: 'Mail', properties }))
+    await dialog.getByRole('button', { name: 'Change', exact: true }).click()
+    await see('Values must match the schema Mail.')
+    await page.getByRole('button', { name: 'Produce' }).click()
+    assert.deepEqual(JSON.parse(await dialog.locator('.value-editor textarea').inputValue()), {
+      to: '',
+      replies: [],
+    })
+    await dialog.getByRole('button', { name: 'Produce' }).click()
+    await see('refused 1 write')
+    await page.goto(`${url}/console/groups`)
+    await see(/groups needs? attention/)
   })
 
   await t.test('a verdict does not outlast its source', async () => {

@@ -7,6 +7,7 @@ from .groups.link import GroupMode
 from .groups.loop import GroupSubscription
 from .groups.record import GroupRecord
 from .ingest import IngestResult
+from .jobs import Jobs, JobStatus
 from .pattern import PatternSubscription
 from .problem import InvalidValue, NoResponse, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
@@ -28,6 +29,8 @@ __all__ = [
     "GroupSubscription",
     "IngestResult",
     "InvalidValue",
+    "JobStatus",
+    "Jobs",
     "LatestValue",
     "NewRecord",
     "NoResponse",

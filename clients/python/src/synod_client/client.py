@@ -16,6 +16,7 @@ from .feed import Feed, Start
 from .groups.calls import GroupCalls
 from .groups.record import GroupRecord
 from .ingest import Ingest, IngestResult, Source
+from .jobs import Jobs
 from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError, SynodProblem
 from .produce import Payload, Produce
@@ -191,6 +192,10 @@ class SynodClient(GroupCalls):
         return await self.schedules(topic, timeout=timeout).put(
             secrets.token_hex(16), record, delay=delay, at=at
         )
+
+    def jobs(self, topic: str, group: str, *, timeout: float = CALL_TIMEOUT) -> Jobs:
+        """Gets the state of single jobs of a consumer group, and cancels them. `timeout`: seconds for each request."""
+        return Jobs(self._brokers, topic, group, timeout)
 
     def schedules(self, topic: str, *, timeout: float = CALL_TIMEOUT) -> Schedules:
         """Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. `timeout`: seconds for each request."""

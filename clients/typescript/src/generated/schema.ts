@@ -695,9 +695,29 @@ export interface paths {
         put?: never;
         /**
          * Retry, park, replay or dismiss records
-         * @description Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+         * @description Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
          */
         post: operations["changeGroupRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/records/{record}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the state of one job
+         * @description Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a finished record, so that has 0 `attempts` and no `reason`. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["getGroupRecord"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -1254,7 +1274,7 @@ export interface paths {
         options?: never;
         head?: never;
         /**
-         * Change the grants, limits, name or expiry of an API key
+         * Change the grants, limits, blocked subjects, name or expiry of an API key
          * @description A JSON merge patch: omitted fields are unchanged. The change also applies to the API key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
          */
         patch: operations["updateApiKey"];
@@ -1402,7 +1422,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "archive-not-ready" | "archive-in-use" | "archive-unavailable" | "archive-damaged" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "already-exists" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "schema-mismatch" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "archive-not-ready" | "archive-in-use" | "archive-unavailable" | "archive-damaged" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "already-exists" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "schema-mismatch" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "record-not-in-group" | "record-unchanged" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -1568,6 +1588,11 @@ export interface components {
              */
             partition?: number;
             /**
+             * Format: int64
+             * @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+             */
+            priority?: number;
+            /**
              * Format: date-time
              * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
@@ -1575,7 +1600,7 @@ export interface components {
             timestamp?: string;
             /**
              * Format: int64
-             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
              */
             expectedKeyOffset?: number;
             /** @description Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore. */
@@ -1647,6 +1672,8 @@ export interface components {
              * @description How long released records wait. Default: 1000.
              */
             delayMs?: number;
+            /** @description Queues only: no worker gets any record until the released ones are due, as after a 429 from an API. */
+            holdGroup?: boolean;
             /**
              * Format: int64
              * @description Ordered mode: the fence of the `released` record.
@@ -1836,7 +1863,7 @@ export interface components {
             positions: components["schemas"]["SessionPosition"][];
             /** @description The position after this frame. Omitted only for a group. */
             cursor?: string;
-            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            /** @description The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move. */
             until?: string;
             /** @description True if `from=-N` with a selection stopped searching before it had N matches in each partition. Read older ones with `order=newest`. */
             olderMayExist?: boolean;
@@ -2152,7 +2179,7 @@ export interface components {
              * @description The new lease, if it was extended.
              */
             leaseMs?: number;
-            /** @description Queue mode, after `extend`: the group is paused, so release the records that you have not begun. */
+            /** @description Queue mode, after `extend`: the group is paused or held, so release the records that you have not begun. */
             paused?: boolean;
         };
         /** @description The member now also owns these partitions. With an unchanged fence, this cancels `revoking`. */
@@ -2348,6 +2375,11 @@ export interface components {
              */
             partition?: number;
             /**
+             * Format: int64
+             * @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+             */
+            priority?: number;
+            /**
              * Format: date-time
              * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
@@ -2355,7 +2387,7 @@ export interface components {
             timestamp?: string;
             /**
              * Format: int64
-             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value; -2 if it must not have a tombstone either. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
              */
             expectedKeyOffset?: number;
             /** @description Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore. */
@@ -3051,6 +3083,11 @@ export interface components {
              * @enum {string}
              */
             partitioner: "crc32" | "murmur2";
+            /**
+             * Format: int64
+             * @description The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+             */
+            priorities: number | null;
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex: boolean;
             /**
@@ -3370,6 +3407,11 @@ export interface components {
              * @enum {string}
              */
             partitioner?: "crc32" | "murmur2";
+            /**
+             * Format: int64
+             * @description The number of priorities, each of which is one partition. Queues start the records of priority 0 first. null: none. Cannot be changed once the topic exists.
+             */
+            priorities?: number | null;
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex?: boolean;
             /**
@@ -3486,6 +3528,11 @@ export interface components {
              * @description The partition number, starting at 0.
              */
             partition?: number;
+            /**
+             * Format: int64
+             * @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+             */
+            priority?: number;
             /**
              * Format: date-time
              * @description The producer’s timestamp. Readers see it, but the broker does not use it.
@@ -3648,6 +3695,11 @@ export interface components {
              */
             partition?: number;
             /**
+             * Format: int64
+             * @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+             */
+            priority?: number;
+            /**
              * Format: date-time
              * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
@@ -3728,6 +3780,11 @@ export interface components {
              */
             partition?: number;
             /**
+             * Format: int64
+             * @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one.
+             */
+            priority?: number;
+            /**
              * Format: date-time
              * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
@@ -3794,7 +3851,7 @@ export interface components {
             /** @description There was nothing more to read. */
             upToDate: boolean;
             end?: components["schemas"]["EndReason"];
-            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            /** @description The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move. */
             until?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
@@ -3865,7 +3922,7 @@ export interface components {
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
             end?: components["schemas"]["EndReason"];
-            /** @description The `until` of the request as a cursor. Continue with it, so that `latest` or an age does not move. */
+            /** @description The `until` of the request as a cursor, or `tombstone`. Continue with it, so that `latest` or an age does not move. */
             until?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
@@ -4048,7 +4105,7 @@ export interface components {
             topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
-             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
              * @enum {string}
              */
             why?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
@@ -4150,6 +4207,8 @@ export interface components {
              * @description How long released records wait. Default: 1000.
              */
             delayMs?: number;
+            /** @description Queues only: no worker gets any record until the released ones are due, as after a 429 from an API. */
+            holdGroup?: boolean;
             /**
              * @description The outcome of all records that neither this nor an earlier request names.
              * @enum {string}
@@ -4243,6 +4302,12 @@ export interface components {
              * @description Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
              */
             fetches: number;
+            /**
+             * Format: date-time
+             * @description A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            heldUntil?: string;
             /**
              * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
              * @enum {string}
@@ -4376,6 +4441,12 @@ export interface components {
              */
             fetches: number;
             /**
+             * Format: date-time
+             * @description A worker has asked with `holdGroup` that no record starts before this time. `paused: false` ends that.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            heldUntil?: string;
+            /**
              * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
              * @enum {string}
              */
@@ -4443,7 +4514,12 @@ export interface components {
             maxConcurrency: number | null;
             /**
              * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             * @description The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+             */
+            concurrencyPerKey: number | null;
+            /**
+             * Format: double
+             * @description The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
              */
             ratePerSecond: number | null;
             /**
@@ -4612,7 +4688,12 @@ export interface components {
             maxConcurrency?: number | null;
             /**
              * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             * @description The most records of one key that all workers of a queue together hold at a time. Above 1, it overrides `order`. null: no limit.
+             */
+            concurrencyPerKey?: number | null;
+            /**
+             * Format: double
+             * @description The most attempts per second that all workers of a queue together begin. 0.5 means 30 a minute. null: no limit.
              */
             ratePerSecond?: number | null;
             /**
@@ -4765,6 +4846,51 @@ export interface components {
              */
             parkedAt?: string;
         };
+        JobStatus: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
+             */
+            offset: number;
+            state: components["schemas"]["JobState"];
+            /**
+             * Format: int64
+             * @description How often the record was tried.
+             */
+            attempts: number;
+            /** @description Why the last attempt failed. */
+            reason?: string;
+            /** @description Running: the name of the worker, if it gave one. */
+            holder?: string;
+            /**
+             * Format: date-time
+             * @description Running: since when. Omitted for members, which report only positions.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            leasedAt?: string;
+            /**
+             * Format: date-time
+             * @description Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            nextAttemptAt?: string;
+            /**
+             * Format: date-time
+             * @description Parked: since when.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            parkedAt?: string;
+        };
+        /**
+         * @description `waiting`: in line for a worker. `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. `finished`: acknowledged, dismissed, moved to the dead-letter topic, or skipped by a seek or by the start of the group.
+         * @enum {string}
+         */
+        JobState: "waiting" | "running" | "delayed" | "parked" | "finished";
         GroupErrorList: {
             items: components["schemas"]["GroupError"][];
             /**
@@ -4795,7 +4921,7 @@ export interface components {
         };
         RecordAction: {
             /**
-             * @description `retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+             * @description `retry` makes delayed records due now. `park` sets waiting, delayed or running records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
              * @enum {string}
              */
             action: "retry" | "park" | "replay" | "dismiss";
@@ -5357,13 +5483,37 @@ export interface components {
              *     ]
              */
             grants?: string[];
-            /** @description Names the token’s user in the audit log: up to 128 ASCII characters without spaces. */
+            /** @description Names the token’s user, for limits, blocking and the audit log: up to 128 ASCII characters without spaces. */
             subject?: string;
+            limits?: components["schemas"]["TokenLimits"];
             /**
              * Format: int64
              * @description The lifetime. Default: one hour.
              */
             expiresInMs?: number;
+        };
+        /** @description The limits of the token’s `subject`, which all its tokens share. An omitted limit is a quarter of the API key’s, and none exceeds the key’s. */
+        TokenLimits: {
+            /**
+             * Format: int64
+             * @description Requests per second, at each broker.
+             */
+            requestsPerSecond?: number;
+            /**
+             * Format: int64
+             * @description Produced bytes per second, at each broker.
+             */
+            produceBytesPerSecond?: number;
+            /**
+             * Format: int64
+             * @description Read bytes per second, at each broker.
+             */
+            readBytesPerSecond?: number;
+            /**
+             * Format: int64
+             * @description Open WebSockets, streams and ingests, at each broker.
+             */
+            streams?: number;
         };
         Ticket: {
             /** @description Send it as the query parameter `ticket`. */
@@ -5395,6 +5545,8 @@ export interface components {
              */
             grants: string[];
             limits: components["schemas"]["Limits"];
+            /** @description The subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key was created.
@@ -5473,6 +5625,8 @@ export interface components {
              */
             grants: string[];
             limits?: components["schemas"]["Limits"];
+            /** @description The subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key expires. Default: never.
@@ -5501,6 +5655,8 @@ export interface components {
              */
             grants: string[];
             limits: components["schemas"]["Limits"];
+            /** @description The subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key was created.
@@ -5530,6 +5686,8 @@ export interface components {
              */
             grants: string[];
             limits: components["schemas"]["Limits"];
+            /** @description The subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key was created.
@@ -5565,6 +5723,8 @@ export interface components {
              */
             grants: string[];
             limits: components["schemas"]["Limits"];
+            /** @description The subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key was created.
@@ -5592,6 +5752,8 @@ export interface components {
              */
             grants?: string[];
             limits?: components["schemas"]["LimitsChange"];
+            /** @description Replaces the list of subjects whose tokens are rejected. */
+            blocked?: string[];
             /**
              * Format: date-time
              * @description When the API key expires. `null` means never.
@@ -5801,11 +5963,11 @@ export interface components {
          *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
          *     - 401: `unauthenticated`, `token-expired`
          *     - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`
+         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`, `record-not-in-group`
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+         *     - 409: `archive-not-ready`, `archive-in-use`, `archive-damaged`, `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`, `record-unchanged`
          *     - 422: `search-too-long`, `key-required`, `schema-mismatch`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
          *     - 412: `offset-mismatch`, `key-changed`, `already-exists`, `etag-mismatch`
@@ -5832,10 +5994,10 @@ export interface components {
     parameters: {
         /** @description The name of a topic. */
         "topic-path": string;
-        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-        "redirect-query": "true" | "false";
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
+        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+        "redirect-query": "true" | "false";
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
@@ -5862,7 +6024,7 @@ export interface components {
         "expected-offset-header": number;
         /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
         "from-query": string;
-        /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+        /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
         "until-query": string;
         /** @description Only records with this key. Repeat it for several keys. */
         "key-query": string[];
@@ -5898,6 +6060,8 @@ export interface components {
         "apiKey-path": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
+        /** @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one. */
+        "priority-query": number;
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
         "record-headers-base64-header": string;
         /** @description The producer’s timestamp, in RFC 3339. Readers see it, but the broker does not use it. */
@@ -5914,6 +6078,8 @@ export interface components {
         "released-query": string;
         /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
         "delay-query": string;
+        /** @description Queues only: no worker gets any record until the released ones are due, as after a 429 from an API. */
+        "holdGroup-query": boolean;
         /** @description Shown to operators. The broker keeps the first 200 bytes. */
         "reason-query": string;
         /** @description Another attempt cannot help: park the record at once. */
@@ -6157,7 +6323,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
                 until?: components["parameters"]["until-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
@@ -6221,6 +6387,8 @@ export interface operations {
                 keyBase64?: string;
                 /** @description The target partition. By default it is chosen by key, or round-robin. */
                 partition?: number;
+                /** @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one. */
+                priority?: components["parameters"]["priority-query"];
                 /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
                 delay?: string;
                 /** @description Append the record at this time, within 10 years. A time in the past means now. */
@@ -6462,6 +6630,8 @@ export interface operations {
                 key?: string;
                 /** @description The target partition. By default it is chosen by key, or round-robin. */
                 partition?: number;
+                /** @description For a topic with `priorities`, instead of `partition`. 0 is the most urgent, and the default is the middle one. */
+                priority?: components["parameters"]["priority-query"];
                 /** @description `all` waits for every in-sync replica, in addition to a majority. */
                 acks?: components["parameters"]["acks-query"];
             };
@@ -6833,7 +7003,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
                 until?: components["parameters"]["until-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
@@ -7232,7 +7402,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
                 until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
@@ -7287,7 +7457,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
                 until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
@@ -7355,7 +7525,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. */
+                /** @description The end position (exclusive), in any form of `from`, whose default becomes `earliest`. It is resolved when the read starts. Partitions that a list of offsets leaves out end at `latest`. The read waits for an offset that does not exist yet. `tombstone` ends a read of exactly one `key` before that key’s next tombstone, or at once if it starts after one. */
                 until?: components["parameters"]["until-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
@@ -7645,6 +7815,8 @@ export interface operations {
                 released?: components["parameters"]["released-query"];
                 /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
                 delay?: components["parameters"]["delay-query"];
+                /** @description Queues only: no worker gets any record until the released ones are due, as after a 429 from an API. */
+                holdGroup?: components["parameters"]["holdGroup-query"];
                 /** @description Shown to operators. The broker keeps the first 200 bytes. */
                 reason?: components["parameters"]["reason-query"];
                 /** @description Another attempt cannot help: park the record at once. */
@@ -7711,7 +7883,7 @@ export interface operations {
             204: {
                 headers: {
                     "Synod-Lost": components["headers"]["Synod-Lost"];
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
                     "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
@@ -7731,6 +7903,8 @@ export interface operations {
                 released?: components["parameters"]["released-query"];
                 /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
                 delay?: components["parameters"]["delay-query"];
+                /** @description Queues only: no worker gets any record until the released ones are due, as after a 429 from an API. */
+                holdGroup?: components["parameters"]["holdGroup-query"];
                 /** @description Shown to operators. The broker keeps the first 200 bytes. */
                 reason?: components["parameters"]["reason-query"];
                 /** @description Another attempt cannot help: park the record at once. */
@@ -7772,7 +7946,7 @@ export interface operations {
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
                     "Synod-Lease-Ms"?: number;
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency`, `ratePerSecond` or `holdGroup` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
                     "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
@@ -8105,7 +8279,10 @@ export interface operations {
     changeGroupRecords: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description A retry with the same key and body gets the result of the first request. */
+                "idempotency-key"?: string;
+            };
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
@@ -8133,6 +8310,34 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RecordsChanged"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getGroupRecord: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a consumer group, with at most 255 bytes. */
+                group: components["parameters"]["group-path"];
+                /** @description A record, as partition@offset. */
+                record: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The state. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["JobStatus"];
                 };
             };
             default: components["responses"]["Problem"];

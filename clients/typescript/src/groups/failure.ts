@@ -10,6 +10,9 @@ const REASON_BYTES_MAX = 200
 /** The most errors that a failure reason lists, counting the thrown error, its causes and its aggregated errors. */
 const PARTS_MAX = 4
 const SEPARATOR = ' <- '
+const FILE_BYTES_MAX = 40
+/** Matches the file's name and the line in a stack frame of V8, Firefox or Safari. */
+const FRAME = /^(?:\s+at |[^\s@]*@).*[/\\]([^/\\()?]+)(?:\?[^:]*)?:(\d+):\d+\)?$/
 
 const FAIL_OPTIONS = new Set(['reason', 'delayMs', 'park'])
 
@@ -41,21 +44,34 @@ export function delayWithinBounds(delayMs: number | undefined): number | undefin
   return delayMs === undefined ? undefined : Math.min(Math.max(Math.ceil(delayMs) || 0, 0), DELAY_MS_MAX)
 }
 
-/** Describes whatever was thrown, such as `TypeError: fetch failed <- Error: connect ECONNREFUSED`. Never throws. */
+/** Describes whatever was thrown, such as `TypeError: fetch failed <- Error: connect ECONNREFUSED (at mail.js:12)`. Never throws. */
 export function reasonFor(thrown: unknown): string {
   try {
     const parts = chainOf(thrown).map((each) => describe(each).replace(/\s+/g, ' ').trim())
+    const place = parts[0]!.includes(': at ') ? '' : placeOf(thrown)
     // Share the length limit among the parts, so that a long outer message cannot push out the innermost cause, which says most.
-    let leftBytes = REASON_BYTES_MAX - SEPARATOR.length * (parts.length - 1)
+    let leftBytes =
+      REASON_BYTES_MAX - new TextEncoder().encode(place).length - SEPARATOR.length * (parts.length - 1)
     const shortestFirst = [...parts.entries()].sort(([, left], [, right]) => left.length - right.length)
     for (const [rank, [index, part]] of shortestFirst.entries()) {
       parts[index] = cut(part, Math.floor(leftBytes / (parts.length - rank)))
       leftBytes -= new TextEncoder().encode(parts[index]).length
     }
-    return parts.join(SEPARATOR)
+    return parts.join(SEPARATOR) + place
   } catch {
     return `The handler threw a value of type ${typeof thrown} that cannot be printed.`
   }
+}
+
+/** The first stack frame in the application's own code, in the form that brokers ignore when they count errors. Empty if there is none. */
+function placeOf(thrown: unknown): string {
+  const { stack } = Object(thrown) as { stack?: unknown }
+  for (const frame of typeof stack === 'string' ? stack.split('\n') : []) {
+    const [, file, line] = FRAME.exec(frame) ?? []
+    if (file !== undefined && !/node:|node_modules/.test(frame))
+      return ` (at ${cut(file, FILE_BYTES_MAX)}:${line})`
+  }
+  return ''
 }
 
 function chainOf(thrown: unknown): unknown[] {

@@ -4,7 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { A_PAST_TIME, parsePastTime, timeText } from '../../../base/time/timestamp.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
-import { readHistogram, readRates } from '../../service/statistics.ts'
+import { readHistogram, readRates, readRefusals } from '../../service/statistics.ts'
 import { findTopic, visibleTopics, visibleTopicsNamed } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { durationParameter, integerParameter, topicParams } from '../api/parameters.ts'
@@ -16,6 +16,13 @@ import { sortedTopics } from './topic-list.ts'
 const WINDOW_MS_MAX = 15 * 60_000
 const BUCKETS = { min: 1, max: 1_000, default: 100 }
 const SERIES_MAX = 100
+
+const refusalsSchema = z
+  .object({
+    count: count('The refused writes. A batch counts once.'),
+    incomplete: z.boolean().describe('A broker did not respond, so its refusals are missing.'),
+  })
+  .openapi('SchemaRefusals')
 
 const ratesQuery = z.object({
   by: z
@@ -162,6 +169,22 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const [counts, missingPartitions] = [[...lists.counts], [...lists.missingPartitions]]
       return c.json({ from: timeText(fromMs), to: timeText(toMs), bucketMs, counts, missingPartitions }, 200)
     },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/refusals',
+      operationId: 'getTopicRefusals',
+      tags: ['tools'],
+      access: 'see-topic',
+      summary: 'Count the writes that the schema of a topic has refused',
+      description: 'Each broker counts in memory, from the time when it started.',
+      request: { params: topicParams },
+      responses: { 200: jsonResponse('The count.', refusalsSchema) },
+      problems: TOPIC_MISSING,
+    },
+    handle: async (c) =>
+      c.json(await readRefusals(c.env, await findTopic(c.env, c.req.valid('param').topic)), 200),
   }),
 ]
 

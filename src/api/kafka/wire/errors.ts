@@ -128,6 +128,8 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'upgrade-unfinished': 'UNSUPPORTED_VERSION',
   'group-not-found': 'GROUP_ID_NOT_FOUND',
   'group-config-differs': 'INCONSISTENT_GROUP_PROTOCOL',
+  'record-not-in-group': 'INVALID_REQUEST',
+  'record-unchanged': 'INVALID_REQUEST',
   'member-fenced': 'UNKNOWN_MEMBER_ID',
   'too-many-members': 'GROUP_MAX_SIZE_REACHED',
   'transaction-ended': 'INVALID_TXN_STATE',

@@ -9,9 +9,8 @@ import {
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { authorize } from '../../../services/access/requirements.ts'
-import type { GroupCopy, GroupRef, RecordSelection } from '../../../services/groups/port/groups.ts'
+import type { GroupCopy, GroupRef } from '../../../services/groups/port/groups.ts'
 import { groupDifferences, groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
-import type { RecordAction, RecordId } from '../../../services/groups/port/status.ts'
 import type { Caller } from '../caller.ts'
 import { findPartition, topicNotFound, type PutConditions } from '../topics.ts'
 import { resolvePositions, type FirstUse } from './lookup.ts'
@@ -107,19 +106,6 @@ export async function seekGroup(
   const seek = to.includes('@') ? positions.filter(({ partition }) => named.has(partition)) : positions
   const altered = dryRun === true ? undefined : await caller.ports.groups.alter(ref, { seek }, ifRevision)
   return { seek, altered }
-}
-
-/** Resolves with the number of records that the action applied to. */
-export async function actOnRecords(
-  caller: Caller,
-  ref: GroupRef,
-  action: RecordAction,
-  records: readonly RecordId[] | RecordSelection,
-): Promise<number> {
-  if (action === 'park') await authorizeOutflow(caller, ref)
-  const changed = await caller.ports.groups.act(ref, action, records)
-  caller.meter.payScan(changed)
-  return changed
 }
 
 /** Throws 'invalid-config' if `deadLetterTopic` is missing or compacted. The group's coordinator cannot check other topics itself. */

@@ -48,8 +48,7 @@ export class TopicSubscription {
     this.#ends = ends
     this.#tombstone = start.tombstone
     this.#atEarliest = start.fromEarliest && new Set(start.fromEarliest)
-    this.until =
-      start.tombstone !== undefined ? UNTIL_TOMBSTONE : ends && fixedUntil(topic, start, ends)
+    this.until = start.tombstone !== undefined ? UNTIL_TOMBSTONE : ends && fixedUntil(topic, start, ends)
     this.#selection = selection
     this.#caller = caller
     this.#options = options

@@ -103,7 +103,9 @@ export async function schemaRefusal(
     if (errors.length > 0) break
     throw overloaded('The broker has not had enough time to check the records against their schema.')
   }
-  return errors.length === 0 ? undefined : schemaMismatch(topic, errors)
+  if (errors.length === 0) return undefined
+  caller.ports.statistics.countRefusal(topic)
+  return schemaMismatch(topic, errors)
 }
 
 /** Runs one job at a time. Its cost is known only afterwards, so a thousand small requests could otherwise block the event loop. */

@@ -1,4 +1,5 @@
 // The commands that list the running, delayed and parked records of a group, and act on them.
+import { randomUUID } from 'node:crypto'
 import { Option } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from 'synod-client/api'
@@ -24,7 +25,7 @@ const REASONS_SHOWN = 5
 
 const ACTIONS = {
   retry: { help: 'make delayed records due now', done: 'Retrying' },
-  park: { help: 'set delayed or running records aside, so that others can pass', done: 'Parked' },
+  park: { help: 'cancel waiting jobs, or set delayed or running ones aside', done: 'Parked' },
   replay: { help: 'deliver parked records again, starting at attempt 1', done: 'Replayed' },
   dismiss: { help: 'treat parked records as done', done: 'Dismissed' },
 } as const
@@ -43,6 +44,10 @@ export function addRecordCommands(add: AddSubcommand): void {
   add('records', 'list the running, delayed and parked records', list)
     .addOption(state('only records in this state'))
     .addOption(error())
+  add('job', 'show whether one record is waiting, running, delayed, parked or finished', showJob).argument(
+    '<record>',
+    'as PARTITION@OFFSET, such as 0@17',
+  )
   add('errors', 'count the delayed and parked records by their last error', errors)
   for (const action of Object.keys(ACTIONS) as RecordAction[]) {
     const command = add(action, ACTIONS[action].help, (run: GroupRun<Selection>, ids: string[]) =>
@@ -96,9 +101,10 @@ function itemText(item: string, state: RecordState): string {
 }
 
 function progressText(
-  { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: Schemas['UnfinishedRecord'],
-  state: RecordState,
+  { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: Omit<Schemas['JobStatus'], 'state'>,
+  state: Schemas['JobState'],
 ): string {
+  if (state === 'waiting' || state === 'finished') return state
   const after = attempts === 0 ? '' : ` after ${plural(attempts, 'attempt')}`
   if (state === 'parked') return `parked ${parkedAt}${after}`
   if (state === 'running') {
@@ -109,6 +115,20 @@ function progressText(
   if (nextAttemptAt === undefined) return 'waiting for an earlier record with its key'
   const inMs = Date.parse(nextAttemptAt) - Date.now()
   return `delayed, due ${inMs > 0 ? `in ${durationText(inMs)}` : 'now'}${after && `,${after}`}`
+}
+
+async function showJob(run: GroupRun, record: string): Promise<void> {
+  checkRecordId(record, 'The receipt of a record has its partition and its offset.')
+  const params = { path: { ...groupPath(run), record } }
+  const job = await dataOf(run.cluster.api.GET(`${GROUP_ROUTE}/records/{record}`, { params }))
+  const why = job.reason === undefined ? '' : ` It last failed with: ${reasonText(job.reason)}`
+  print(run, job, `Record ${record}: ${progressText(job, job.state)}.${why}`)
+}
+
+function checkRecordId(record: string, hint: string): void {
+  if (/^\d+@\d+$/.test(record)) return
+  const message = `'${record}' does not name a record. Write PARTITION@OFFSET, such as 0@17.`
+  throw new CommandError(EXIT.usage, message, { hint })
 }
 
 async function errors(run: GroupRun): Promise<void> {
@@ -139,13 +159,7 @@ async function errors(run: GroupRun): Promise<void> {
 async function act(run: GroupRun<Selection>, action: RecordAction, records: string[]): Promise<void> {
   const { error, all = false } = run
   const hint = sh`To see the records: synod group records ${run.topic} ${run.name}`
-  const invalid = records.find((record) => !/^\d+@\d+$/.test(record))
-  if (invalid !== undefined)
-    throw new CommandError(
-      EXIT.usage,
-      `'${invalid}' does not name a record. Write PARTITION@OFFSET, such as 0@17.`,
-      { hint },
-    )
+  for (const record of records) checkRecordId(record, hint)
   if ([records.length > 0, error !== undefined, all].filter(Boolean).length !== 1)
     throw new CommandError(
       EXIT.usage,
@@ -155,17 +169,13 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
   if (action === 'dismiss' && records.length === 0 && run.yes !== true) await checkDismissal(run)
   const state = run.state === undefined ? RECORD_ACTIONS[action][0] : run.state
   const body = records.length > 0 ? { action, records } : given({ action, state, error })
+  const header = records.length > 0 ? { 'idempotency-key': randomUUID() } : {}
   const result = await dataOf(
-    run.cluster.api.POST(`${GROUP_ROUTE}/records`, { params: { path: groupPath(run) }, body }),
+    run.cluster.api.POST(`${GROUP_ROUTE}/records`, { params: { path: groupPath(run), header }, body }),
   )
-  const states = RECORD_ACTIONS[action].join(' or ')
-  if (result.changed === 0 && !all) {
-    const why =
-      error === undefined
-        ? `${records.join(', ')} ${records.length === 1 ? 'is' : 'are'} not ${states}`
-        : `no ${state} record has this error`
-    throw new CommandError(EXIT.refused, `Nothing was changed: ${why}.`, { hint })
-  }
+  const states = action === 'park' ? 'in a state to be parked' : RECORD_ACTIONS[action][0]
+  if (result.changed === 0 && !all)
+    throw new CommandError(EXIT.refused, `Nothing was changed: no ${state} record has this error.`, { hint })
   print(run, result, `${ACTIONS[action].done} ${plural(result.changed, 'record')}.`)
   const missed = new Set(records).size - result.changed
   if (missed > 0) run.output.note(`${plural(missed, 'record was', 'records were')} not ${states}.`)

@@ -127,7 +127,13 @@ export const COMMAND_SHAPES: {
     partitions: partitionCount,
     hasPriorities: flag,
     starts: list(object(POSITION)),
-    restored: optional(object({ paused: oneOf(true, false), progress: optional(text(Infinity)) })),
+    restored: optional(
+      object({
+        paused: oneOf(true, false),
+        ends: optional(list(object(POSITION))),
+        progress: optional(text(Infinity)),
+      }),
+    ),
   },
   alter: {
     request,
@@ -182,7 +188,13 @@ export const COMMAND_SHAPES: {
   },
   marker: { transaction, isCommit: oneOf(true, false) },
   skip: { gaps: list(run), lost: optional(list(run)) },
-  act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
+  act: {
+    request,
+    action: oneOf(...Object.keys(RECORD_ACTIONS)),
+    runs: runs(GROUP_LIMITS.openPerShard),
+    waiting: optional(list(object({ partition: natural, offset, key: optional(integer(0, 2 ** 32 - 1)) }))),
+    isNamed: flag,
+  },
   refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(offset) },
   join: { member, instance: request, isResumed: flag },
   leave: {

@@ -61,8 +61,14 @@ export interface CreateCommand extends DeadLetterOwnership {
   readonly hasPriorities?: boolean | undefined
   /** The initial positions. Partitions that are not listed start at offset 0. */
   readonly starts: readonly GroupPosition[]
-  /** Set if the group is restored from a backup: whether it was paused, and its encoded unfinished records. */
-  readonly restored?: { readonly paused: boolean; readonly progress?: string | undefined } | undefined
+  /** Set if the group is restored from a backup: whether it was paused, its encoded unfinished records, and where the logs end. */
+  readonly restored?:
+    | {
+        readonly paused: boolean
+        readonly progress?: string | undefined
+        readonly ends?: readonly GroupPosition[] | undefined
+      }
+    | undefined
 }
 
 export interface AlterCommand extends ToGroup<'alter'>, GroupChange {
@@ -134,6 +140,15 @@ export interface ActCommand extends ToGroup<'act'> {
   readonly request: string
   readonly action: RecordAction
   readonly runs: readonly RecordRun[]
+  /** For `park` in a queue: those of `runs` that may still be waiting. The caller has found them in the log and in the selection. */
+  readonly waiting?: readonly KeyedRecord[] | undefined
+  /** A client has named the records. It would take a retry that changes nothing for a failure, so the shard keeps a receipt. */
+  readonly isNamed?: boolean | undefined
+}
+
+export interface KeyedRecord extends RecordId {
+  /** The hash of its key, if it has one. */
+  readonly key?: number | undefined
 }
 
 export interface LeaveCommand extends ToGroup<'leave'> {

@@ -75,7 +75,7 @@ export class ConsumerGroupAdmin {
     state.addPartitions(group, partitions)
     for (const { partition, nextOffset } of starts) group.partitions[partition]!.next = nextOffset
     group.paused = restored?.paused ?? false
-    if (progress !== undefined) restoreProgress(state, group, progress)
+    if (progress !== undefined) restoreProgress(state, group, progress, restored?.ends)
     return { group: groupInfo(group), created: true }
   }
 

@@ -1,4 +1,5 @@
 import { GROUP_LIMITS } from '../port/settings.ts'
+import { forgetPassed } from './cancellations.ts'
 import type { RefillCommand } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
@@ -50,6 +51,14 @@ export class KeyBacklogs {
     else state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
   }
 
+  /** A lease has come to a cancelled record. If its key has a backlog, a refill will come to it too, so the cancellation must stay. */
+  passCancelled(partition: GroupPartition, offset: number): void {
+    const cancellation = partition.cancellations!.get(offset)!
+    const { key } = cancellation
+    if (key !== undefined && partition.backlogs?.has(key)) this.enqueue(partition, offset, key)
+    else this.#state.removeCancellation(cancellation)
+  }
+
   /** How many records to load from a key's backlog. It is 0 until half of the key's tracked records are gone, to keep loads rare. */
   wantedCount({ group, partition, key }: Backlog): number {
     const { records, seekTo } = group.partitions[partition]!
@@ -65,18 +74,25 @@ export class KeyBacklogs {
     const partition = group.partitions[index]
     const backlog = partition?.backlogs?.get(key)
     if (partition === undefined || backlog?.from !== from) return
+    const isCancelled = (offset: number) => partition.cancellations?.has(offset) === true
     // Skip offsets that the group already tracks as unfinished records. A group restored from a backup can have some, under any key.
     const found = [...new Set(offsets)].filter(
-      (offset) => offset >= from && offset < partition.next && partition.records?.get(offset) === undefined,
+      (offset) =>
+        offset >= from &&
+        offset < partition.next &&
+        partition.records?.get(offset) === undefined &&
+        !isCancelled(offset),
     )
     const opened = found.slice(0, this.wantedCount(backlog))
     for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
     backlog.count -= opened.length
     const next = found[opened.length] ?? to
+    backlog.count -= offsets.filter((offset) => offset < next && isCancelled(offset)).length
     // Keep the count above 0 until the backlog's last offset is reached. It can run out early if the records were counted on a compacted
     // replica, but are now read from one that has not compacted yet and so has more.
     if (next <= backlog.last) backlog.count = Math.max(1, backlog.count)
     this.#moveTo(backlog, next)
+    forgetPassed(state, partition)
   }
 
   /** After a trim, advances each key's backlog to the new log start. Trimmed records count as lost only once the backlog is drained. */

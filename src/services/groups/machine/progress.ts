@@ -21,10 +21,12 @@ import {
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
 import { KAFKA_GROUP_LIMITS } from '../port/kafka.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
+import type { GroupPosition } from '../port/status.ts'
+import { forgetPassed } from './cancellations.ts'
 import type { ShardRefusal } from './commands.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
+import type { Backlog, CancelledRecord, ConsumerGroup, GroupPartition } from './state.ts'
 
 /** Limits the size of a backup. Beyond this many failure reasons, records are copied without theirs. */
 const REASONS_MAX = 4_096
@@ -60,6 +62,7 @@ export interface Progress {
   readonly positions: readonly Position[]
   readonly records: readonly Unfinished[]
   readonly backlogs: readonly Pick<Backlog, 'partition' | 'key' | 'from' | 'last' | 'count'>[]
+  readonly cancellations: readonly Pick<CancelledRecord, 'partition' | 'offset' | 'key'>[]
 }
 
 const upTo = <Item>(countMax: number, item: Layout<Item>) => listOf(ranged(u32, 0, countMax), item)
@@ -111,6 +114,7 @@ export const PROGRESS = struct<Progress>({
     GROUP_LIMITS.backlogsPerGroup,
     struct({ partition: u16, key: u32, from: u64, last: u64, count: u64 }),
   ),
+  cancellations: upTo(GROUP_LIMITS.openPerShard, struct({ partition: u16, offset: u64, key: optional(u32) })),
 })
 
 /** Encodes a group's unfinished records for a backup, with leased ones as if released. `at` is the current shard time. */
@@ -139,7 +143,15 @@ export function encodeProgress({ partitions }: ConsumerGroup, at: number): strin
     const { retryAt = 0, isUnset = false, metadata, leaderEpoch } = own
     return { ...failuresOf(own), retryInMs: untilMs(retryAt), isUnset, metadata, leaderEpoch }
   })
-  const progress = { version: 1, reasons: [...reasons.keys()], positions, records, backlogs } as const
+  const cancellations = partitions.flatMap((own) => [...(own.cancellations?.values() ?? [])])
+  const progress = {
+    version: 1,
+    reasons: [...reasons.keys()],
+    positions,
+    records,
+    backlogs,
+    cancellations,
+  } as const
   return toBytes(PROGRESS, progress).toString('base64')
 }
 
@@ -153,6 +165,7 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
     const hasSpace =
       records.length <= state.shareOf(0) &&
       totals.backlogs + backlogs.length <= GROUP_LIMITS.backlogsPerShard &&
+      totals.cancellations + progress.cancellations.length <= GROUP_LIMITS.openPerShard &&
       kafka.hasSpace(0, metadataBytes, positions.length * KAFKA_GROUP_LIMITS.smallMetadataBytes)
     if (hasSpace) return progress
     return {
@@ -167,8 +180,13 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
   }
 }
 
-/** Loads a backup's unfinished records into a new group, except those at or past the group's position, which it will read as new. */
-export function restoreProgress(state: ShardState, group: ConsumerGroup, progress: Progress): void {
+/** Loads a backup's unfinished records into a new group, except those that it will read as new. `ends` are those of the logs. */
+export function restoreProgress(
+  state: ShardState,
+  group: ConsumerGroup,
+  progress: Progress,
+  ends: readonly GroupPosition[] = [],
+): void {
   const { mode, partitions } = group
   // Any queue can have keys and backlogs, because they outlast the removal of `concurrencyPerKey`.
   const isByKey = mode === 'queue'
@@ -188,10 +206,18 @@ export function restoreProgress(state: ShardState, group: ConsumerGroup, progres
     state.annotate(own, metadata, leaderEpoch)
     state.save(own)
   }
+  const endOf = new Map(ends.map(({ partition, nextOffset }) => [partition, nextOffset]))
+  for (const { partition, offset, key } of mode === 'queue' ? progress.cancellations : []) {
+    const own = partitions[partition]
+    // Other records will get the offsets beyond the end of the restored log.
+    if (own !== undefined && offset < (endOf.get(partition) ?? 0) && !own.cancellations?.has(offset))
+      state.addCancellation({ kind: 'cancellation', group, partition, offset, key })
+  }
   for (const record of progress.records.toSorted((one, other) => one.offset - other.offset)) {
     const { partition, offset, isParked, timeMs, key } = record
     const own = partitions[partition]
-    if (own === undefined || offset >= own.next || own.records?.get(offset) !== undefined) continue
+    if (own === undefined || own.records?.get(offset) !== undefined) continue
+    if (own.cancellations?.has(offset) ? !isParked : offset >= own.next) continue
     if (mode === 'ordered' && !isParked) continue
     state.setRecord(own, offset, {
       ...UNTRIED,
@@ -216,4 +242,5 @@ export function restoreProgress(state: ShardState, group: ConsumerGroup, progres
       wasTrimmed: false,
     })
   }
+  for (const own of partitions) forgetPassed(state, own)
 }

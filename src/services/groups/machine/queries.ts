@@ -2,6 +2,7 @@
 import { leaseSettingsOf, limitsKeys } from '../port/settings.ts'
 import type { GroupInfo, GroupStatus, GroupMemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
+import { lowerBound } from './runs.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
 import type { MemberView, GroupPartitionView, RecordsAhead } from './views.ts'
 
@@ -66,10 +67,11 @@ export function partitionView(
   ahead?: RecordsAhead,
 ): GroupPartitionView {
   const partition = group.partitions[index] ?? newPartition(group, index)
-  const { next, records, attempts, reason } = partition
+  const { next, records, cancellations, attempts, reason } = partition
   const start = Math.max(partition.start, log?.start ?? 0)
   const unseenFrom = ahead?.to ?? Math.max(next, start)
-  let oldestOffset = ahead?.offsets[0] ?? unseenFrom
+  let oldestOffset = ahead?.offsets.find((offset) => !cancellations?.has(offset)) ?? unseenFrom
+  while (cancellations?.has(oldestOffset)) oldestOffset++
   let lag = (ahead?.offsets.length ?? 0) + Math.max(0, (log?.end ?? 0) - unseenFrom)
   if (isUndecided(partition)) lag = 0
   for (const [offset, { state }] of records?.byOffset ?? []) {
@@ -80,6 +82,11 @@ export function partitionView(
   for (const { from, count } of partition.backlogs?.values() ?? []) {
     lag += count
     oldestOffset = Math.min(oldestOffset, Math.max(from, start))
+  }
+  for (const offset of cancellations?.keys() ?? []) {
+    const isCounted =
+      offset < next || offset >= unseenFrom || ahead?.offsets[lowerBound(ahead.offsets, offset)] === offset
+    if (isCounted && lag > 0) lag--
   }
   const { running = 0, delayed = 0, parked = 0 } = records?.counts ?? {}
   const { leaseEnd, fence, owner, seekTo } = partition

@@ -1,4 +1,5 @@
 import { GROUP_LIMITS, limitsKeys, type GroupConfig } from '../port/settings.ts'
+import { forgetPassed } from './cancellations.ts'
 import type { LeaseCommand, LogRange } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
@@ -167,7 +168,8 @@ export class QueueLeases {
       if (headroom <= 0) break
       const key = limitsKeys(group.config) ? keys?.hashes[index] : null
       if (key === undefined) break
-      if (key !== null && this.#backlogs.isBusy(partition, key))
+      if (partition.cancellations?.has(offset)) this.#backlogs.passCancelled(partition, offset)
+      else if (key !== null && this.#backlogs.isBusy(partition, key))
         this.#backlogs.enqueue(partition, offset, key)
       else if (add(draft, partition, offset))
         state.setRecord(partition, offset, key === null ? keyless : { ...keyless, key })
@@ -179,6 +181,7 @@ export class QueueLeases {
     if (sparse !== undefined)
       group.counters.skipped += offset - first - (index - lowerBound(sparse.offsets, first))
     partition.next = offset
+    if (sparse !== undefined) forgetPassed(state, partition)
     state.save(partition)
     state.passTurn(partition)
   }

@@ -1,5 +1,6 @@
 import { invariant } from '../../../base/invariant.ts'
 import type { RecordId } from '../port/status.ts'
+import { forgetPassed, forgetTrimmed } from './cancellations.ts'
 import { countInRuns, type Results, type SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
@@ -202,6 +203,8 @@ export class QueueRecords {
   /** Drops the records from `end` on, which the log has lost, without waiting for their leases. Any pending seek is completed first. */
   truncate(partition: GroupPartition, end: number): void {
     this.finishSeek(partition)
+    for (const cancellation of partition.cancellations?.values() ?? [])
+      if (cancellation.offset >= end) this.#state.removeCancellation(cancellation)
     partition.seekTo = Math.min(partition.next, end)
     this.finishSeek(partition)
   }
@@ -209,6 +212,7 @@ export class QueueRecords {
   /** For a seek to the current position: drops earlier records that were never tried because they wait behind one with the same key. */
   skipUntried(partition: GroupPartition): void {
     this.#backlogs.seek(partition, Infinity)
+    forgetPassed(this.#state, partition)
     this.#state.closeRecords(
       partition,
       (_, { state, key, attempts }) => state === 'delayed' && key !== undefined && attempts === 0,
@@ -224,7 +228,8 @@ export class QueueRecords {
     state.closeRecords(
       partition,
       (offset, record) =>
-        offset >= seekTo || (record.state !== 'parked' && isSought(group, { partition: index, offset })),
+        (offset >= seekTo && !partition.cancellations?.has(offset)) ||
+        (record.state !== 'parked' && isSought(group, { partition: index, offset })),
     )
     this.#backlogs.seek(partition, seekTo)
     Object.assign(partition, {
@@ -233,6 +238,7 @@ export class QueueRecords {
       releaseBy: undefined,
       seekFence: ++state.serial,
     })
+    forgetPassed(state, partition)
     this.skipTrimmed(partition)
     state.save(partition)
     for (const delivery of deliveries) if (this.held(delivery).length === 0) state.removeDelivery(delivery)
@@ -249,13 +255,16 @@ export class QueueRecords {
     if (partition.seekTo !== undefined) return
     partition.group.counters.skipped += end - partition.next
     partition.next = end
+    forgetPassed(this.#state, partition)
     this.#state.save(partition)
   }
 
   skipTrimmed(partition: GroupPartition): void {
+    const cancelledCount = forgetTrimmed(this.#state, partition)
     this.#backlogs.trim(partition)
     if (partition.next >= partition.start) return
-    this.#state.countLost(partition.group, partition.start - partition.next)
+    const lostCount = partition.start - partition.next - cancelledCount
+    if (lostCount > 0) this.#state.countLost(partition.group, lostCount)
     partition.next = partition.start
     this.#state.save(partition)
   }

@@ -1,4 +1,5 @@
 import type { RecordAction, RecordId } from '../port/status.ts'
+import { cancellable, cancelRecord, hasRoomToCancel } from './cancellations.ts'
 import type { ActCommand, ShardRefusal, ResultOf } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
@@ -30,16 +31,24 @@ export class RecordActions {
     this.#ordered = ordered
   }
 
-  act(group: ConsumerGroup, { request, action, runs }: ActCommand): ResultOf<'act'> {
+  act(group: ConsumerGroup, { request, action, runs, waiting = [], isNamed }: ActCommand): ResultOf<'act'> {
+    const state = this.#state
     // Answer a repeated request from memory. Applying it again could hit a record that has since returned to the same state.
     const repeated = group.actRequests.find(([known]) => known === request)
     if (repeated !== undefined) return repeated[1]
+    const receipt = state.receiptOf(group, request)
+    if (receipt !== undefined) return { changed: receipt.changed }
     const records = recordsInRuns(runs).filter((id) => action !== 'park' || !this.#isStaged(group, id))
     const refusal = this.#refusal(group, action, records)
     if (refusal !== undefined) return refusal
-    const result = { changed: this.#applyTo(group, action, records) }
+    const cancelled = group.mode === 'queue' && action === 'park' ? cancellable(group, waiting) : []
+    if (!hasRoomToCancel(state, group, cancelled)) return NO_CAPACITY
+    for (const record of cancelled) cancelRecord(state, group, record)
+    const result = { changed: cancelled.length + this.#applyTo(group, action, records) }
+    if (isNamed === true && result.changed > 0)
+      state.addReceipt({ kind: 'receipt', group, id: ++state.serial, request, ...result })
     group.actRequests = [...group.actRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
-    this.#state.save(group)
+    state.save(group)
     return result
   }
 
@@ -76,8 +85,13 @@ export class RecordActions {
       const record = partition?.records?.get(offset)
       if (partition === undefined || record?.state !== (action === 'retry' ? 'delayed' : 'parked')) continue
       count++
+      const cancellation = partition.cancellations?.get(offset)
       if (action === 'dismiss') this.#state.setRecord(partition, offset, undefined)
-      else if (action === 'replay')
+      else if (cancellation !== undefined) {
+        // A replay gives the record its place in line back, so that it overtakes no other.
+        this.#state.removeCancellation(cancellation)
+        this.#state.setRecord(partition, offset, undefined)
+      } else if (action === 'replay')
         this.#state.setRecord(partition, offset, { ...UNTRIED, time: now, key: record.key })
       else if (record.time > now) this.#state.setRecord(partition, offset, { ...record, time: now })
     }

@@ -1,6 +1,7 @@
 // The unfinished records of a group, as an operator sees them. `at` is the coordinator's current shard time.
-import type { RecordState, UnfinishedRecord } from '../port/status.ts'
+import type { RecordId, RecordState, UnfinishedRecord } from '../port/status.ts'
 import type { OpenRecord } from './open-records.ts'
+import { isInRuns } from './runs.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
 export interface ShardMoment {
@@ -30,6 +31,24 @@ export function visitRecords(
     for (const [offset, stored] of records.byOffset)
       if (states.includes(stored.state)) visit(viewOf(partition, offset, stored, moment), stored)
   }
+}
+
+/** Undefined unless the record is running, delayed or parked. */
+export function openRecordView(
+  group: ConsumerGroup,
+  id: RecordId,
+  moment: ShardMoment,
+): UnfinishedRecord | undefined {
+  const { offset } = id
+  const partition = group.partitions[id.partition]
+  if (partition === undefined) return undefined
+  const stored = partition.records?.get(offset)
+  if (stored !== undefined) return viewOf(partition, offset, stored, moment)
+  if (group.mode === 'queue' || offset < partition.next) return undefined
+  const first = atPosition(partition, moment)
+  if (first === undefined || offset === partition.next) return first
+  const isLeased = offset < partition.leaseEnd && isInRuns(moment.deliveryOf(partition.fence)?.runs ?? [], id)
+  return isLeased ? { ...first, offset, attempts: 1, reason: undefined } : undefined
 }
 
 function viewOf(

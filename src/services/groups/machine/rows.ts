@@ -16,7 +16,9 @@ import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
 import {
   newGroup,
   sortedById,
+  type ActionReceipt,
   type Backlog,
+  type CancelledRecord,
   type Delivery,
   type Entity,
   type ConsumerGroup,
@@ -34,6 +36,8 @@ const PREFIX = {
   delivery: 'd',
   chunk: 'r',
   backlog: 'b',
+  cancellation: 'w',
+  receipt: 'e',
   kafkaGroup: 'k',
   classicMember: 'c',
   consumer: 'n',
@@ -54,6 +58,8 @@ export const ROW_FIELDS = {
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
     'worker', 'taken', 'givenBack'] satisfies (keyof Delivery)[],
   backlog: ['partition', 'key', 'from', 'count', 'wasCut', 'last', 'wasTrimmed'] satisfies (keyof Backlog)[],
+  cancellation: ['partition', 'offset', 'key'] satisfies (keyof CancelledRecord)[],
+  receipt: ['id', 'request', 'changed'] satisfies (keyof ActionReceipt)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],
   ...KAFKA_ROW_FIELDS,
@@ -127,11 +133,15 @@ export class ShardRows implements StoredPart {
         ...group.partitions.flatMap(({ backlogs }) =>
           [...(backlogs?.values() ?? [])].sort((a, b) => a.key - b.key),
         ),
+        ...group.partitions.flatMap(({ cancellations }) =>
+          [...(cancellations?.values() ?? [])].sort((a, b) => a.offset - b.offset),
+        ),
       ])
         entities.push([entity, pack(entity, ROW_FIELDS[entity.kind])])
       for (const partition of group.partitions)
         if (partition.records !== undefined) open.push([partition, new Map(partition.records.byOffset)])
     }
+    for (const receipt of state.receipts.values()) entities.push([receipt, pack(receipt, ROW_FIELDS.receipt)])
     for (const group of sortedById(state.kafka.groups))
       for (const entity of [group, ...sortedById(group.members), ...sortedById(group.consumers)])
         entities.push([entity, pack(entity, ROW_FIELDS[entity.kind])])
@@ -157,6 +167,10 @@ function markClean({ dirty, dirtyChunks, kafka, now, serial, level, tombstones }
 
 function keyOf(entity: Entity | KafkaEntity): string {
   if (entity.kind === 'group' || entity.kind === 'kafkaGroup') return `${PREFIX[entity.kind]}${entity.id}`
+  // A restore sorts the rows of one kind by their third number, and so keeps the receipts in the order of their age.
+  if (entity.kind === 'receipt') return `${PREFIX.receipt}${entity.group.id}/0/${entity.id}`
+  if (entity.kind === 'cancellation')
+    return `${PREFIX.cancellation}${entity.group.id}/${entity.partition}/${entity.offset}`
   if (entity.kind === 'backlog')
     return `${PREFIX.backlog}${entity.group.id}/${entity.partition}/${entity.key}`
   return `${PREFIX[entity.kind]}${entity.group.id}/${entity.kind === 'partition' ? entity.index : entity.id}`
@@ -240,6 +254,16 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       return state.addDelivery({ ...unpack<Delivery>(values, ROW_FIELDS.delivery), kind: 'delivery', group })
     case PREFIX.backlog:
       return state.addBacklog({ ...unpack<Backlog>(values, ROW_FIELDS.backlog), kind: 'backlog', group })
+    case PREFIX.cancellation: {
+      const fields = unpack<CancelledRecord>(values, ROW_FIELDS.cancellation)
+      return state.addCancellation({ ...fields, kind: 'cancellation', group })
+    }
+    case PREFIX.receipt:
+      return state.addReceipt({
+        ...unpack<ActionReceipt>(values, ROW_FIELDS.receipt),
+        kind: 'receipt',
+        group,
+      })
     case PREFIX.chunk:
       for (const [first, count, packed] of values as Span[]) {
         const record = unpack<OpenRecord>(packed, ROW_FIELDS.record)
@@ -247,6 +271,13 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
           state.setRecord(group.partitions[index]!, first + step, record)
       }
       return
+    default:
+      return loadKafka(state, prefix, groupId, values)
+  }
+}
+
+function loadKafka(state: ShardState, prefix: string, groupId: number, values: Values): void {
+  switch (prefix) {
     case PREFIX.kafkaGroup: {
       const fields = unpack<KafkaGroup>(values, ROW_FIELDS.kafkaGroup.slice(0, values.length))
       return state.kafka.addGroup(Object.assign(newKafkaGroup(fields.id, fields.name), fields))

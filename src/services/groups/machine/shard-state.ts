@@ -9,7 +9,9 @@ import { leaseEndAt, openMaxOf } from './policy.ts'
 import type { RecordOutcome } from './runs.ts'
 import {
   newPartition,
+  type ActionReceipt,
   type Backlog,
+  type CancelledRecord,
   type Delivery,
   type Entity,
   type ConsumerGroup,
@@ -26,6 +28,9 @@ export const CHUNK_OFFSETS = 32
 /** How many unfinished records large groups may have in a shard. The rest is reserved, so that they cannot block small groups. */
 const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
 const OPEN_OF_SMALL_GROUP = 100
+
+/** How many actions on named records a shard remembers. Applications cancel many jobs at once, and retry them all after a failover. */
+const RECEIPTS_MAX = 10_000
 
 /** The resolution of a group's `usedAtMs`. A finer one would rewrite the group's row with every entry. */
 const USED_AT_STEP_MS = 1_000
@@ -58,7 +63,9 @@ export class ShardState {
   /** The records that open transactions acknowledge, by delivery id or member's fencing token. Such a delivery does not expire. */
   readonly staged = new Map<number, readonly (readonly RecordRun[])[]>()
   readonly deadlines = new DeadlineHeap(compareTimed)
-  readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
+  readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0, cancellations: 0 }
+  /** By group id and request, oldest first. */
+  readonly receipts = new Map<string, ActionReceipt>()
 
   /** Rows to write (true) or to delete (false). */
   readonly dirty = new Map<Entity, boolean>()
@@ -106,9 +113,12 @@ export class ShardState {
     invariant(!group.isDeleted, 'A group is removed once.')
     for (const delivery of group.deliveries.values()) this.removeDelivery(delivery)
     for (const member of group.members.values()) this.removeMember(member)
+    for (const receipt of this.receipts.values()) if (receipt.group === group) this.#removeReceipt(receipt)
     for (const partition of group.partitions) {
       this.#clearRecords(partition)
       for (const backlog of partition.backlogs?.values() ?? []) this.removeBacklog(backlog)
+      for (const cancellation of partition.cancellations?.values() ?? [])
+        this.removeCancellation(cancellation)
       this.annotate(partition, undefined, undefined)
       this.deadlines.delete(partition)
       this.#markDirty(partition, false)
@@ -201,6 +211,37 @@ export class ShardState {
     group.backlogCount--
     this.totals.backlogs--
     this.#markDirty(backlog, false)
+  }
+
+  addCancellation(cancellation: CancelledRecord): void {
+    const partition = cancellation.group.partitions[cancellation.partition]!
+    partition.cancellations ??= new Map()
+    partition.cancellations.set(cancellation.offset, cancellation)
+    this.totals.cancellations++
+    this.save(cancellation)
+  }
+
+  removeCancellation(cancellation: CancelledRecord): void {
+    const partition = cancellation.group.partitions[cancellation.partition]!
+    partition.cancellations!.delete(cancellation.offset)
+    if (partition.cancellations!.size === 0) partition.cancellations = undefined
+    this.totals.cancellations--
+    this.#markDirty(cancellation, false)
+  }
+
+  receiptOf(group: ConsumerGroup, request: string): ActionReceipt | undefined {
+    return this.receipts.get(`${group.id} ${request}`)
+  }
+
+  addReceipt(receipt: ActionReceipt): void {
+    this.receipts.set(`${receipt.group.id} ${receipt.request}`, receipt)
+    this.save(receipt)
+    if (this.receipts.size > RECEIPTS_MAX) this.#removeReceipt(this.receipts.values().next().value!)
+  }
+
+  #removeReceipt(receipt: ActionReceipt): void {
+    this.receipts.delete(`${receipt.group.id} ${receipt.request}`)
+    this.#markDirty(receipt, false)
   }
 
   deliveryOf(group: ConsumerGroup, id: number): Delivery | undefined {
@@ -319,6 +360,7 @@ export class ShardState {
   /** Counts ended attempts. The group's row is rewritten only for a failure, or the first success after failures or lost records. */
   countOutcome(group: ConsumerGroup, as: RecordOutcome['as'], count = 1): void {
     group.counters[as === 'abandoned' ? 'silent' : as] += count
+    if (as === 'done' || as === 'failed') group.recentAttempts.add(as, count, this.now)
     if (as === 'failed') group.failedInARow += count
     else if (as !== 'done' || (group.failedInARow === 0 && !group.isLosing)) return
     else Object.assign(group, { failedInARow: 0, isLosing: false })

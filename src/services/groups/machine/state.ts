@@ -8,6 +8,7 @@ import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { Results, RecordRun } from './commands.ts'
 import { KeyLimit } from './key-limit.ts'
 import type { OpenRecords } from './open-records.ts'
+import { RecentAttempts } from './recent-attempts.ts'
 import type { FenceCause, GroupCounters } from './views.ts'
 
 /** How many request ids a group remembers. A retry arrives within seconds, so a few are enough. */
@@ -74,6 +75,7 @@ export interface ConsumerGroup {
   keyLimit: KeyLimit
   isDeleted: boolean
   readonly counters: GroupCounters
+  readonly recentAttempts: RecentAttempts
 }
 
 /**
@@ -100,6 +102,8 @@ export interface GroupPartition {
   records: OpenRecords | undefined
   /** For each busy key, by its hash, the records that are only counted and not tracked yet. Undefined if there are none. */
   backlogs: Map<number, Backlog> | undefined
+  /** Queue: the records that leases and refills must pass over, by offset. Undefined if there are none. */
+  cancellations: Map<number, CancelledRecord> | undefined
   /** Ordered: when the partition becomes free, unless it is released earlier. Queue: when the seek stops waiting. */
   releaseBy: number | undefined
 
@@ -152,6 +156,26 @@ export interface Backlog {
   wasTrimmed: boolean
 }
 
+/** A record that was parked before the group reached it. It is either still parked, or dismissed. */
+export interface CancelledRecord {
+  readonly kind: 'cancellation'
+  readonly group: ConsumerGroup
+  readonly partition: number
+  readonly offset: number
+  /** The hash of its key, if it has one. */
+  readonly key: number | undefined
+}
+
+/** The result of an action on named records, which a retry of its request gets again. */
+export interface ActionReceipt {
+  readonly kind: 'receipt'
+  readonly group: ConsumerGroup
+  /** A serial number, so it also orders receipts by age. */
+  readonly id: number
+  readonly request: string
+  readonly changed: number
+}
+
 export interface StoredMember {
   readonly kind: 'member'
   readonly group: ConsumerGroup
@@ -197,7 +221,14 @@ export interface Delivery {
 }
 
 /** The objects that are each stored in their own row. */
-export type Entity = ConsumerGroup | GroupPartition | StoredMember | Delivery | Backlog
+export type Entity =
+  | ConsumerGroup
+  | GroupPartition
+  | StoredMember
+  | Delivery
+  | Backlog
+  | CancelledRecord
+  | ActionReceipt
 
 export function newGroup(
   fields: Pick<
@@ -249,6 +280,7 @@ export function newGroup(
     keyLimit: new KeyLimit(fields.config, fields.hasPriorities === true),
     isDeleted: false,
     counters: { done: 0, failed: 0, silent: 0, released: 0, skipped: 0, moves: 0 },
+    recentAttempts: new RecentAttempts(),
   }
 }
 
@@ -267,6 +299,7 @@ export function newPartition(group: ConsumerGroup, index: number): GroupPartitio
     seekTo: undefined,
     records: undefined,
     backlogs: undefined,
+    cancellations: undefined,
     releaseBy: undefined,
     fence: 0,
     cause: 'assigned',

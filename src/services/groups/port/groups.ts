@@ -8,6 +8,7 @@ import type {
   GroupState,
   GroupStatus,
   GroupPage,
+  JobStatus,
   LagSample,
   RecordAction,
   RecordId,
@@ -81,12 +82,19 @@ export interface ConsumerGroups {
   delete(group: GroupRef, ifRevision: number | undefined): Promise<void>
   /** Lists a page of unfinished records. Leased ones are sorted longest-running first, and others by partition and offset. */
   records(group: GroupRef, query: RecordQuery): Promise<RecordPage>
+  /** Errors: 'record-not-in-group', 'offset-trimmed', and those of a read. */
+  job(group: GroupRef, record: RecordId): Promise<JobStatus>
   errors(group: GroupRef, state: RecordState): Promise<ErrorSummary>
   /**
    * Applies an operator's action to those records that it fits, and returns their number. Errors: 'invalid-field' for a replay in ordered
-   * mode, which would break the order, and if an ordered group has no capacity to park a record.
+   * mode, which would break the order, and if the group has no capacity to park a record. A retry with the same key gets the same number.
    */
-  act(group: GroupRef, action: RecordAction, records: readonly RecordId[] | RecordSelection): Promise<number>
+  act(
+    group: GroupRef,
+    action: RecordAction,
+    records: readonly RecordId[] | RecordSelection,
+    idempotencyKey?: string,
+  ): Promise<number>
   /** Error: 'not-found'. */
   removeMember(group: GroupRef, member: string): Promise<void>
 

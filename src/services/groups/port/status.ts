@@ -114,6 +114,9 @@ export interface LagSample {
   readonly atMs: number
   readonly lag: number
   readonly members: number
+  /** Running totals of the attempts that have succeeded and failed. */
+  readonly done: number
+  readonly failed: number
 }
 
 export interface GroupPage {
@@ -164,7 +167,7 @@ export interface GroupPartitionStatus extends GroupPosition {
 export const RECORD_STATES = ['running', 'delayed', 'parked'] as const
 export type RecordState = (typeof RECORD_STATES)[number]
 
-/** What an operator can do, and to records in which states. */
+/** What an operator can do, and to records in which states. `park` also takes a waiting record that is named. */
 export const RECORD_ACTIONS = {
   retry: ['delayed'],
   park: ['delayed', 'running'],
@@ -191,6 +194,14 @@ export interface UnfinishedRecord extends RecordPosition {
   /** When a waiting record may be tried. Undefined while it waits for an earlier record with the same key. */
   readonly dueAtMs?: number | undefined
   readonly parkedAtMs?: number | undefined
+}
+
+/** The states of any record of a group. Only those of `RECORD_STATES` are stored for each record, and can be listed. */
+export const JOB_STATES = ['waiting', ...RECORD_STATES, 'finished'] as const
+
+/** What has become of one record in a group. A group keeps nothing about a finished record, so its `attempts` are 0. */
+export interface JobStatus extends Omit<UnfinishedRecord, 'state'> {
+  readonly state: (typeof JOB_STATES)[number]
 }
 
 interface RecordCounts {

@@ -8,6 +8,10 @@ export interface Statistics {
   topics(topics: readonly Topic[]): Promise<readonly TopicStats[]>
   rates(topics: readonly Topic[], query: RatesQuery): Promise<Rates>
   histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
+  /** Notes that the topic's schema has refused a write at this broker. */
+  countRefusal(topic: Topic): void
+  /** Adds up what the brokers have counted since they started. It is incomplete if one of them does not respond. */
+  refusals(topic: Topic): Promise<{ readonly count: number; readonly incomplete: boolean }>
   /** Contains the brokers that responded. */
   brokers(): Promise<ReadonlyMap<BrokerId, BrokerStats>>
   /** This broker's own disk. */

@@ -90,6 +90,21 @@ export const MUTANTS: Record<string, Install> = {
       return count
     },
   ),
+  'a dismissal forgets that a waiting record was cancelled': around(
+    ShardState,
+    'setRecord',
+    function (set, partition, offset, record) {
+      const cancellation = partition.cancellations?.get(offset)
+      if (cancellation !== undefined && record === undefined) this.removeCancellation(cancellation)
+      set(partition, offset, record)
+    },
+  ),
+  'a lease neither ends a cancellation nor counts it': around(KeyBacklogs, 'passCancelled', () => {}),
+  'a restore forgets cancellations': around(ShardMachine, 'restore', function (restore, rows) {
+    restore(rows)
+    for (const partition of this.groups().flatMap(({ partitions }) => partitions))
+      partition.cancellations = undefined
+  }),
   'trims are ignored': around(ConsumerGroupAdmin, 'trim', () => {}),
   'a restore forgets attempts': around(ShardMachine, 'restore', function (restore, rows) {
     restore(rows)

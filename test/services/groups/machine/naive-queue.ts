@@ -19,9 +19,16 @@ interface NaiveRecord extends RecordId {
   attempts: number
   expiries: number
   wasLeased: boolean
+  /** It was parked while it was new or skipped, and the group has not come to it yet. */
+  cancelled?: 'parked' | 'closed' | undefined
 }
 
 const FRESH = { holder: undefined, until: 0, leasedAt: 0, attempts: 0, expiries: 0, wasLeased: false }
+
+/** The group moves past a record without delivering it. */
+function pass(record: NaiveRecord): void {
+  Object.assign(record, { state: record.cancelled ?? 'closed', cancelled: undefined })
+}
 
 /** The rules of a queue over a list of all records, without positions, indexes or deliveries. */
 export class NaiveQueue {
@@ -61,6 +68,14 @@ export class NaiveQueue {
 
   inState(...states: NaiveRecord['state'][]): NaiveRecord[] {
     return this.partitions.flatMap(({ records }) => records.filter(({ state }) => states.includes(state)))
+  }
+
+  get parkedEarly(): NaiveRecord[] {
+    return this.inState('new', 'skipped').filter(({ cancelled }) => cancelled === 'parked')
+  }
+
+  get #open(): NaiveRecord[] {
+    return this.inState('running', 'delayed', 'parked').concat(this.parkedEarly)
   }
 
   held(delivery: number | undefined): NaiveRecord[] {
@@ -112,7 +127,8 @@ export class NaiveQueue {
         if (!this.#hasRoom(record, backlogs)) continue
         const lane = `${record.partition} ${record.key}`
         const ahead = this.#waitingAhead(record)
-        if (backlogs.has(lane) || this.#isKeyFull(record) || ahead.length > 0) {
+        if (record.cancelled && !backlogs.has(lane)) pass(record)
+        else if (backlogs.has(lane) || this.#isKeyFull(record) || ahead.length > 0) {
           if (ahead.length >= Math.max(Number(this.#hasPriorities), Math.floor(this.#room(record) / 100)))
             backlogs.add(lane)
           Object.assign(record, { state: backlogs.has(lane) ? 'skipped' : 'delayed', until: this.#now })
@@ -128,12 +144,15 @@ export class NaiveQueue {
   }
 
   /** Opens the first skipped records of a key. */
-  refill(partition: number, key: number, count: number): void {
+  refill(partition: number, key: number, count: number, to: number): void {
     const skipped = this.inState('skipped').filter(
-      (record) => record.partition === partition && record.key === key,
+      (record) => record.partition === partition && record.key === key && record.offset < to,
     )
-    for (const record of skipped.slice(0, count))
-      Object.assign(record, { state: 'delayed', until: this.#now })
+    for (const record of skipped) {
+      if (record.cancelled) pass(record)
+      else if (count-- > 0) Object.assign(record, { state: 'delayed', until: this.#now })
+      else break
+    }
   }
 
   seek(index: number, offset: number): void {
@@ -142,8 +161,7 @@ export class NaiveQueue {
     const position = records.findIndex(({ state }) => state === 'new')
     if (offset === (position < 0 ? records.length : Math.max(start, position)))
       for (const record of this.inState('skipped', 'delayed'))
-        if (record.partition === index && this.#hasKey(record) && record.attempts === 0)
-          record.state = 'closed'
+        if (record.partition === index && this.#hasKey(record) && record.attempts === 0) pass(record)
     partition.seekTo = offset
     const sought = this.inState('running').filter(
       (record) => record.partition === index && this.#isSought(record),
@@ -184,23 +202,27 @@ export class NaiveQueue {
 
   /** Returns the number of records that the action applies to. */
   act(action: RecordAction, ids: readonly RecordId[]): number {
-    const records = this.inState(...RECORD_ACTIONS[action]).filter((record) =>
-      ids.some(({ partition, offset }) => partition === record.partition && offset === record.offset),
-    )
+    const isNamed = (record: RecordId) =>
+      ids.some(({ partition, offset }) => partition === record.partition && offset === record.offset)
+    const records = this.inState(...RECORD_ACTIONS[action]).filter(isNamed)
+    const waiting = this.inState('new', 'skipped').filter(({ cancelled }) => !cancelled)
+    const early = (action === 'retry' ? [] : action === 'park' ? waiting : this.parkedEarly).filter(isNamed)
+    for (const record of early)
+      record.cancelled = action === 'park' ? 'parked' : action === 'dismiss' ? 'closed' : undefined
     for (const record of records) {
       if (action === 'retry') record.until = Math.min(record.until, this.#now)
       else if (action === 'park') Object.assign(record, { state: 'parked', expiries: 0 })
       else
         Object.assign(record, FRESH, { state: action === 'replay' ? 'delayed' : 'closed', until: this.#now })
     }
-    return records.length
+    return records.length + early.length
   }
 
   applyTrimsAndSeeks(): void {
     for (const record of this.inState('new', 'skipped', 'delayed', 'parked')) {
       if (record.offset >= this.partitions[record.partition]!.start) continue
-      Object.assign(record, { state: 'closed', holder: undefined })
-      this.lost++
+      if (record.cancelled !== 'closed') this.lost++
+      Object.assign(record, { state: 'closed', holder: undefined, cancelled: undefined })
     }
     for (const partition of this.partitions) {
       const { records, seekTo, seekBy = 0 } = partition
@@ -209,6 +231,7 @@ export class NaiveQueue {
         continue
       for (const record of sought) {
         if (record.offset >= seekTo) Object.assign(record, FRESH, { state: 'new' })
+        else if (record.cancelled) pass(record)
         else if (record.state !== 'parked') Object.assign(record, { state: 'closed', holder: undefined })
       }
       partition.seekTo = undefined
@@ -262,14 +285,14 @@ export class NaiveQueue {
   #room({ partition }: RecordId): number {
     const { maxOpen } = this.#config
     const reserved = this.#hasPriorities ? partition * Math.ceil(maxOpen / 20) : 0
-    return maxOpen - reserved - this.inState('running', 'delayed', 'parked').length
+    return maxOpen - reserved - this.#open.length
   }
 
   #hasRoom(record: RecordId, backlogs: ReadonlySet<string>): boolean {
     const { maxOpen } = this.#config
     if (this.#hasPriorities)
       return this.#room(record) > [...backlogs].filter((lane) => Number(lane[0]) <= record.partition).length
-    const open = this.inState('running', 'delayed', 'parked')
+    const open = this.#open
     const own = open.filter(({ partition }) => partition === record.partition)
     return (
       this.#room(record) > backlogs.size &&

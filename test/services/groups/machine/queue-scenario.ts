@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { ActCommand, AlterCommand, Lease } from '../../../../src/services/groups/machine/commands.ts'
-import { recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
+import { isInRuns, recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
 import type { Backlog } from '../../../../src/services/groups/machine/state.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import type { Random } from '../../../support/random.ts'
@@ -59,6 +59,7 @@ export class QueueScenario {
     log.end = Math.min(RECORDS, log.end + random.integer(3))
     if (this.#hasLimits && random.chance(0.08)) this.#changeLimits()
     else if (random.chance(0.15)) this.#administer()
+    else if (random.chance(0.04)) this.#cancel()
     else if (this.#backlogs.length > 0 && random.chance(0.3)) this.#refill()
     else if (random.chance(0.5)) this.#lease()
     else if (random.chance(0.3)) this.#extend()
@@ -69,19 +70,23 @@ export class QueueScenario {
   check(): void {
     const { partitions, lost, open, parked, deliveries } = this.#group.state
     const naive = this.#naive
-    for (const { index, next, records, backlogs } of partitions) {
+    for (const { index, next, records, backlogs, cancellations } of partitions) {
       const states = naive.partitions[index]!.records.map(({ offset, key }) => {
         const isSkipped = offset >= (backlogs?.get(key!)?.from ?? Infinity)
+        if (cancellations?.has(offset)) return `early ${records?.get(offset)?.state ?? 'closed'}`
         return records?.get(offset)?.state ?? (offset >= next ? 'new' : isSkipped ? 'skipped' : 'closed')
       })
-      assert.equal(states.join(), pluck(naive.partitions[index]!.records, 'state').join())
+      const expected = naive.partitions[index]!.records.map(({ state, cancelled }) =>
+        cancelled ? `early ${cancelled}` : state,
+      )
+      assert.equal(states.join(), expected.join())
     }
     // The trimmed records of a backlog count when it ends, unless a seek has cut it.
     const counted = pluck(this.#backlogs, 'count').reduce((a, b) => a + b, 0)
     assert.ok(lost <= naive.lost && counted >= naive.inState('skipped').length)
     if (!this.#hasCut) assert.equal(lost + counted - naive.inState('skipped').length, naive.lost)
-    assert.equal(open, naive.inState('running', 'delayed', 'parked').length)
-    assert.equal(parked, naive.inState('parked').length)
+    assert.equal(open, naive.inState('running', 'delayed', 'parked').length + naive.parkedEarly.length)
+    assert.equal(parked, naive.inState('parked').length + naive.parkedEarly.length)
     assert.equal(deliveries.size, new Set(pluck(naive.inState('running'), 'holder')).size)
   }
 
@@ -121,7 +126,7 @@ export class QueueScenario {
       records.slice(from, to).filter((record) => record.key === key),
       'offset',
     )
-    this.#naive.refill(partition, key, Math.min(offsets.length, shard.machine.wantedCount(backlog)))
+    this.#naive.refill(partition, key, shard.machine.wantedCount(backlog), to)
     this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
     if (backlog.from !== from) this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
   }
@@ -133,11 +138,14 @@ export class QueueScenario {
     const { how, outcomes } = randomSettle(this.#random, lease)
     const isLive = naive.held(lease.delivery).length > 0
     const holdGroup = this.#hasLimits && this.#random.chance(0.3)
+    // The `rest` of a revived delivery leaves out the records that it did not get back.
+    const { runs } = this.#group.shard.machine.delivery(this.#group.state, lease.delivery) ?? lease
+    const covered = [...runs, ...how.ack!, ...how.release!, ...toRuns(how.nack!)]
     const { lost, expiresAt } = this.#group.settle(lease, { ...how, holdGroup })
     const isLost = (id: (typeof lost)[number]) => lost.some((other) => text([other]) === text([id]))
     if (how.extend === false) assert.ok(!naive.held(lease.delivery).some(isLost))
     for (const [id, outcome] of outcomes)
-      if (outcome !== undefined) naive.settle(lease.delivery, id, outcome, holdGroup)
+      if (outcome !== undefined && isInRuns(covered, id)) naive.settle(lease.delivery, id, outcome, holdGroup)
     for (const id of recordsInRuns(how.ack!))
       assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
     // A revived delivery no longer knows its request.
@@ -201,7 +209,10 @@ export class QueueScenario {
     const random = this.#random
     const repeated = random.chance(0.3) ? this.#lastAct : undefined
     const action = random.pick(['retry', 'park', 'replay', 'dismiss'] as const)
-    const ids = this.#naive.inState('running', 'delayed', 'parked').filter(() => random.chance(0.5))
+    const ids = this.#naive
+      .inState('running', 'delayed', 'parked')
+      .concat(this.#naive.parkedEarly)
+      .filter(() => random.chance(0.5))
     const command = repeated?.command ?? { request: this.#group.newRequest(), action, runs: toRuns(ids) }
     for (const record of ids)
       if (repeated === undefined && action === 'park' && record.state === 'running')
@@ -209,6 +220,32 @@ export class QueueScenario {
     const changed = repeated?.changed ?? this.#naive.act(action, ids)
     assert.deepEqual(this.#group.send({ kind: 'act', ...command }), { changed })
     this.#lastAct = { command, changed }
+  }
+
+  /** An application cancels a job that is not open. It may be waiting, finished, or cancelled already. */
+  #cancel(): void {
+    const group = this.#group
+    const candidates = this.#naive
+      .inState(this.#random.pick(['new', 'skipped', 'closed'] as const))
+      .filter(({ partition, offset }) => offset < group.logs[partition]!.end)
+    if (candidates.length === 0) return
+    const { partition, offset, key } = this.#random.pick(candidates)
+    const waiting = [{ partition, offset, key: key ?? undefined }]
+    const request = group.newRequest()
+    const result = group.send({
+      kind: 'act',
+      request,
+      action: 'park',
+      runs: toRuns(waiting),
+      waiting,
+      isNamed: true,
+    })
+    if ('error' in result) return assert.ok(group.state.config.maxOpen < 3 * RECORDS, 'there was room')
+    assert.equal(result.changed, this.#naive.act('park', waiting))
+    this.#lastAct = undefined
+    if (this.#random.chance(0.5)) return
+    group.send({ kind: 'act', request: group.newRequest(), action: 'dismiss', runs: toRuns(waiting) })
+    this.#naive.act('dismiss', waiting)
   }
 
   #addPartition(): void {

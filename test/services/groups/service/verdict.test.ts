@@ -3,6 +3,7 @@ import { test } from 'node:test'
 
 import { errorPattern } from '../../../../src/services/groups/coordinator/reports/record-list.ts'
 import { verdictOf, type Facts } from '../../../../src/services/groups/coordinator/reports/verdict.ts'
+import { RecentAttempts } from '../../../../src/services/groups/machine/recent-attempts.ts'
 import { defaultGroupConfig, type GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import {
   GROUP_STATE_NAMES,
@@ -208,4 +209,29 @@ test('reasons that differ only in ids or numbers are one error', () => {
     [],
   )
   assert.equal(new Set(errors.flatMap((patterns) => [...patterns])).size, errors.length)
+})
+
+test('the share of failures decides at any pace, and the state changes once in each direction', () => {
+  for (const stepMs of [200, 10_000])
+    for (const left of [retries(40), { ...IDLE, parked: 40 }]) {
+      const recent = new RecentAttempts()
+      let [at, states] = [0, '']
+      const isFailing = (laterMs = 0) =>
+        verdictOf({ ...BEHIND, ...left, failures: recent.trend(at + laterMs) }).state === 'failing'
+      const run = (pattern: string) => {
+        for (const mark of pattern.repeat(200)) {
+          recent.add(mark === 'x' ? 'failed' : 'done', 1, (at += stepMs))
+          states += Number(isFailing())
+        }
+        return isFailing()
+      }
+      assert.deepEqual(['x....', 'xxxx.', 'xx...'].map(run), [false, true, true])
+      assert.equal(isFailing(60_000), 'retrying' in left)
+      run('.....')
+      assert.match(states, /^0+1+0+$/)
+    }
+})
+
+test('the place of an error is not part of its pattern', () => {
+  assert.equal(errorPattern('Error: no order 7 (at mail.js:404)'), 'Error: no order *')
 })

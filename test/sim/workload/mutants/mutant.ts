@@ -28,7 +28,14 @@ export const CALM = {
     offlineCorruptionsMax: 0,
     turnDelayMsMax: 0,
   },
-  plan: { pauseMs: 150, mishaps: ['lost', 'late'], mishapRate: 0, largeRate: 0, cleansOutputs: false },
+  plan: {
+    pauseMs: 150,
+    mishaps: ['lost', 'late'],
+    mishapRate: 0,
+    largeRate: 0,
+    cleansOutputs: false,
+    cancelsJobs: false,
+  },
   aimed: {
     leaderCrashEveryMs: Infinity,
     deposeEveryMs: Infinity,

@@ -62,6 +62,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   SynodRequestsFail: ['synod_requests_total{operation="produceRecord",status="503"}', '0x9 100+100x80', 15],
   SynodInternalErrors: ['synod_errors_total{code="internal"}', RISES, 10],
   SynodTransactionHoldsReaders: ['synod_held_back_seconds', '0x9 30+60x80', 15],
+  SynodGroupHasParkedRecords: ['synod_group_parked_records{topic="t",group="g"}', '0x9 3x80', 25],
   SynodGroupLags: ['synod_group_lag_seconds{topic="t",group="g"}', '0x9 700+60x80', 15],
   SynodGroupLosesRecords: ['synod_group_lost_records_total{topic="t",group="g"}', RISES, 10],
   SynodCertificateExpires: ['synod_certificate_expires_seconds{listener="public"}', '1210170-60x90', 10],

@@ -17,6 +17,7 @@ const NAMES: Readonly<Record<string, string>> = {
   topic: 'orders',
   group: 'mailer',
   member: 'm',
+  record: '0@0',
   webhook: 'shop',
   partition: '0',
   offset: '0',

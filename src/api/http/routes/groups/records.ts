@@ -4,15 +4,17 @@ import { invalidField } from '../../../../base/errors.ts'
 import { timeText } from '../../../../base/time/timestamp.ts'
 import type { RecordSelection } from '../../../../services/groups/port/groups.ts'
 import {
+  JOB_STATES,
   RECORD_ACTIONS,
   RECORD_STATES,
+  type JobStatus,
   type RecordAction,
   type RecordId,
   type RecordState,
   type UnfinishedRecord,
 } from '../../../../services/groups/port/status.ts'
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
-import { actOnRecords } from '../../../service/groups/changes.ts'
+import { actOnRecords, readJobStatus } from '../../../service/groups/jobs.ts'
 import { recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef, type GroupAddress } from '../../../service/groups/lookup.ts'
 import { groupErrors, unfinishedRecords } from '../../../service/groups/reports.ts'
@@ -24,9 +26,11 @@ import {
   GROUP_PATH,
   groupParams,
   parseRecordId,
+  recordIdSchema,
   recordIdsSchema,
 } from '../../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../../api/paging.ts'
+import { idempotencyKey } from '../../api/parameters.ts'
 import { ARCHIVE_CODES, INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../../api/schemas.ts'
 import { recordJson, withMembers } from '../../records/record-json.ts'
@@ -47,6 +51,29 @@ const errorSchema = z
   .max(1_000, 'expected a text of at most 1,000 characters')
   .describe('Only records whose last failure had this reason, or one that differs only in ids and numbers.')
 
+const attemptShape = {
+  ...failuresShape,
+  holder: z.string().optional().describe('Running: the name of the worker, if it gave one.'),
+  leasedAt: time('Running: since when. Omitted for members, which report only positions.').optional(),
+  nextAttemptAt: time(
+    'Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.',
+  ).optional(),
+  parkedAt: time('Parked: since when.').optional(),
+}
+
+const jobSchema = z
+  .object({
+    partition: recordSchema.shape.partition,
+    offset: recordSchema.shape.offset,
+    state: z.enum(JOB_STATES).openapi('JobState', {
+      description:
+        '`waiting`: in line for a worker. `running`: a worker has it. `delayed`: for its next attempt. `parked`: for an operator. ' +
+        '`finished`: acknowledged, dismissed, moved to the dead-letter topic, or skipped by a seek or by the start of the group.',
+    }),
+    ...attemptShape,
+  })
+  .openapi('JobStatus')
+
 const groupRecordSchema = z
   .object({
     ...recordSchema.shape,
@@ -59,13 +86,7 @@ const groupRecordSchema = z
       .boolean()
       .optional()
       .describe('The caller may not read the topic, so the timestamp and content are omitted.'),
-    ...failuresShape,
-    holder: z.string().optional().describe('Running: the name of the worker, if it gave one.'),
-    leasedAt: time('Running: since when. Omitted for members, which report only positions.').optional(),
-    nextAttemptAt: time(
-      'Delayed: from when a worker can get it. Omitted while it waits for an earlier record with its key.',
-    ).optional(),
-    parkedAt: time('Parked: since when.').optional(),
+    ...attemptShape,
   })
   .openapi('UnfinishedRecord')
 
@@ -77,13 +98,7 @@ const listResponses = {
       .openapi('UnfinishedRecordList'),
   ),
 }
-const LIST_CODES = [
-  ...GROUP_CODES,
-  'invalid-cursor',
-  'replica-behind',
-  'replica-damaged',
-  ...ARCHIVE_CODES,
-] as const
+const READING_CODES = [...GROUP_CODES, 'replica-behind', 'replica-damaged', ...ARCHIVE_CODES] as const
 
 const errorListSchema = z
   .object({
@@ -106,7 +121,7 @@ const actionSchema = z
     action: z
       .enum(Object.keys(RECORD_ACTIONS) as [RecordAction])
       .describe(
-        '`retry` makes delayed records due now. `park` sets delayed or running records aside. `replay` delivers parked ' +
+        '`retry` makes delayed records due now. `park` sets waiting, delayed or running records aside. `replay` delivers parked ' +
           'records again, starting at attempt 1. `dismiss` treats parked records as done.',
       ),
     records: recordIdsSchema('The records to change.').optional(),
@@ -139,9 +154,31 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
         query: recordListQuery,
       },
       responses: listResponses,
-      problems: LIST_CODES,
+      problems: [...READING_CODES, 'invalid-cursor'],
     },
     handle: (c) => list(c.env, c.req.valid('param'), c.req.valid('query')),
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: `${GROUP_PATH}/records/{record}`,
+      operationId: 'getGroupRecord',
+      tags: ['groups'],
+      access: 'see-group',
+      summary: 'Show the state of one job',
+      description:
+        'Says whether a record is waiting, running, delayed, parked or finished in this group. The group keeps nothing about a ' +
+        'finished record, so that has 0 `attempts` and no `reason`.',
+      request: { params: groupParams.extend({ record: recordIdSchema }) },
+      responses: { 200: jsonResponse('The state.', jobSchema) },
+      problems: [...READING_CODES, 'record-not-in-group', 'offset-trimmed'],
+    },
+    handle: async (c) => {
+      const { record, ...address } = c.req.valid('param')
+      const id = parseRecordId(record)
+      const job = await readJobStatus(c.env, await findGroupRef(c.env, address), id)
+      return c.json({ ...id, state: job.state, ...attemptJson(job) }, 200)
+    },
   }),
   endpoint({
     route: {
@@ -174,19 +211,26 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Retry, park, replay or dismiss records',
       description:
         'Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another ' +
-        'state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order.',
+        'state are ignored, but it is an error if none of the named records changes. To cancel a waiting job, park it by name. ' +
+        'Only a queue can replay records: in an ordered group they would arrive out of order.',
       request: {
         params: groupParams,
+        headers: z.object({
+          'idempotency-key': idempotencyKey.describe(
+            'A retry with the same key and body gets the result of the first request.',
+          ),
+        }),
         body: { content: json(actionSchema, { action: 'retry', state: 'delayed' }), required: true },
       },
       responses: { 200: jsonResponse('Done.', actedSchema) },
-      problems: [...GROUP_CODES, ...INVALID_BODY],
+      problems: [...READING_CODES, ...INVALID_BODY, 'record-unchanged'],
     },
     handle: async (c) => {
       const body = c.req.valid('json')
       const selection = selectionOf(body)
       const ref = await findGroupRef(c.env, c.req.valid('param'))
-      return c.json({ changed: await actOnRecords(c.env, ref, body.action, selection) }, 200)
+      const request = { action: body.action, idempotencyKey: c.req.valid('header')['idempotency-key'] }
+      return c.json({ changed: await actOnRecords(c.env, ref, request, selection) }, 200)
     },
   }),
 ]
@@ -225,15 +269,20 @@ function itemJson(
   item: UnfinishedRecord,
   record: StoredRecord | 'trimmed' | 'hidden',
 ): string {
-  const { partition, offset, attempts, reason, holder } = item
+  const { partition, offset } = item
   const content =
     typeof record === 'string'
       ? JSON.stringify({ topic, partition, offset, [record]: true })
       : recordJson(topic, partition, record)
+  return withMembers(content, attemptJson(item))
+}
+
+function attemptJson(item: JobStatus) {
+  const { attempts, reason, holder } = item
   const [leasedAt, nextAttemptAt, parkedAt] = [item.leasedAtMs, item.dueAtMs, item.parkedAtMs].map((ms) =>
     ms === undefined ? undefined : timeText(ms),
   )
-  return withMembers(content, { attempts, reason, holder, leasedAt, nextAttemptAt, parkedAt })
+  return { attempts, reason, holder, leasedAt, nextAttemptAt, parkedAt }
 }
 
 /** The records to act on: listed ids, or all in a state. An empty list counts as unset, because generated clients send one by default. */

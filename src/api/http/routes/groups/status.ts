@@ -192,6 +192,8 @@ const sampleSchema = z
     at: time('When the sample was taken.'),
     lag: count('Retained records that were neither acknowledged nor parked.'),
     members: count('The members of an ordered group.'),
+    done: count('The attempts that have succeeded since the sampling began.'),
+    failed: count('The attempts that have failed since the sampling began.'),
   })
   .openapi('GroupLagSample')
 
@@ -256,7 +258,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const found = await c.env.direct.groups.lagSamples(await findGroupRef(c.env, c.req.valid('param')))
-      const samples = found.map(({ atMs, lag, members }) => ({ at: timeText(atMs), lag, members }))
+      const samples = found.map(({ atMs, ...counts }) => ({ at: timeText(atMs), ...counts }))
       return c.json({ intervalMs: LAG_HISTORY.intervalMs, samples }, 200)
     },
   }),

@@ -12,8 +12,6 @@ const RATE_INTERVALS = 6
 interface Sample extends LagSample {
   /** This and the following fields are running totals of records. Unlike the lag, they do not jump when a seek moves the position. */
   readonly appended: number
-  readonly done: number
-  readonly failed: number
   readonly skipped: number
 }
 
@@ -50,7 +48,14 @@ export class LagSamples {
     this.#histories.delete(group)
     this.#histories.set(group, history)
     if (this.#histories.size > groupsPerShard) this.#histories.delete(this.#histories.keys().next().value!)
-    return history.samples.map(({ atMs, lag, members }) => ({ atMs, lag, members }))
+    const { samples, origin } = history
+    return samples.map(({ atMs, lag, members, done, failed }) => ({
+      atMs,
+      lag,
+      members,
+      done: done - origin.done,
+      failed: failed - origin.failed,
+    }))
   }
 
   /** Undefined until the group has two samples. */

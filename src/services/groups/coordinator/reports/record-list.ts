@@ -13,12 +13,13 @@ import {
 } from '../../port/status.ts'
 import type { ActCommand } from '../../machine/commands.ts'
 import type { OpenRecord } from '../../machine/open-records.ts'
-import { visitRecords, type ShardMoment } from '../../machine/record-views.ts'
+import { visitRecords } from '../../machine/record-views.ts'
 import { toRuns } from '../../machine/runs.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
+import { momentOf, waitingAmong } from './job-status.ts'
 
 const ERRORS_MAX = 50
 /** Failure reasons are grouped by this many characters, after masking ids. Their ends can differ merely because they were truncated. */
@@ -35,11 +36,15 @@ const STATUS_OR_WORD = new RegExp(`(${STATUS.source})|${WORD.source}`, 'giu')
 /** Matches words that look like ids: anything with a digit, an email address, a hex hash, or the form `cus_NffrFeUfNVxHib`. */
 const ID = /\d|.@.|^[a-f]{8,}$|^[a-z]{2,5}_(?=.*[a-z])(?=.*[A-Z])[A-Za-z]{8,}$/
 
+/** The libraries end a reason with its place in the code. An error stays the same error when that code moves. */
+const PLACE = / \(at [^()]+:\d+\)$/
+
 const patterns = new WeakMap<OpenRecord, string>()
 
 /** Replaces ids and numbers with `*`, so that similar errors are equal. A status code stays, because it names the error. */
 export function errorPattern(reason = ''): string {
   const pattern = reason
+    .replace(PLACE, '')
     .replaceAll(STATUS_OR_WORD, (word, status?: string) =>
       status === undefined && ID.test(word) ? '*' : word,
     )
@@ -48,16 +53,6 @@ export function errorPattern(reason = ''): string {
     .trim()
   if (pattern.length <= PATTERN_CHARS_MAX) return pattern || NO_REASON
   return `${pattern.slice(0, PATTERN_CHARS_MAX).replace(/[\ud800-\udbff]$/, '')}…`
-}
-
-export function momentOf({ host, machine, time }: ShardLeadership, group: ConsumerGroup): ShardMoment {
-  const ranges = host.ends.of(group.topicId)
-  return {
-    at: time.atMs(),
-    wallMs: host.wallMs(),
-    endOf: (partition) => ranges.of(partition)?.end,
-    deliveryOf: (id) => machine.delivery(group, id),
-  }
 }
 
 /** Lists a page of unfinished records. Leased ones are sorted longest-running first, and others by partition and offset. */
@@ -123,7 +118,11 @@ export async function act(coordinator: Coordinator, { key, request, action, reco
     const isDoubtful = action === 'park' && group.mode === 'ordered'
     records.push(...chosen.filter(({ partition, offset }) => !isDoubtful || offset < (endOf(partition) ?? 0)))
   }
-  return leadership.submit({ kind: 'act', group: group.id, request, action, runs: toRuns(records) })
+  const isNamed = !('state' in chosen)
+  const mayCancel = isNamed && action === 'park' && group.mode === 'queue'
+  const waiting = mayCancel ? await waitingAmong(leadership, group, records) : undefined
+  const runs = toRuns(records)
+  return leadership.submit({ kind: 'act', group: group.id, request, action, runs, waiting, isNamed })
 }
 
 /** The group after all confirmed changes, without the records that retention or compaction has removed. */

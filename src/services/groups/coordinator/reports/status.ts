@@ -15,7 +15,7 @@ import { deadLetterBlocker } from '../dead-letters.ts'
 import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
-import { momentOf } from './record-list.ts'
+import { momentOf } from './job-status.ts'
 import { awaitedFailure } from './unreadable.ts'
 import { verdictOf } from './verdict.ts'
 import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
@@ -132,6 +132,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     lost: group.lost,
     isLosing: group.isLosing,
     failedInARow: group.failedInARow,
+    failures: group.recentAttempts.trend(leadership.time.atMs()),
     isRewritten: views.some(({ partition }) => leadership.host.ends.of(topic.id).compactionOf(partition)),
     deadLetterBlocker: deadLetterBlocker(leadership.host, group, topic),
     partitionCount: views.length,

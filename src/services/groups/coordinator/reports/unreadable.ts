@@ -5,7 +5,7 @@ import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
 import type { ShardLeadership } from '../leadership.ts'
-import { momentOf } from './record-list.ts'
+import { momentOf } from './job-status.ts'
 
 /** The first of these failures that concerns the next record of a partition, or one that the group has begun and not finished. */
 export function awaitedFailure(

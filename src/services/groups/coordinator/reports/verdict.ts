@@ -9,6 +9,7 @@ import {
   type HeldBack,
   type TransactionRef,
 } from '../../../log/port/transaction.ts'
+import { FAILURES_MIN, TELLING_ATTEMPTS, type FailureTrend } from '../../machine/recent-attempts.ts'
 import { isWebhookGroup } from '../../port/name.ts'
 import type { GroupConfig } from '../../port/settings.ts'
 import {
@@ -28,8 +29,8 @@ const FRESH_MS = 5_000
 /** A group counts as stalled after this long. It exceeds the period over which rates are averaged, so new workers have time. */
 const STALLED_MS = 60_000
 const LONG_RUNNING_MS = 600_000
-/** A group counts as failing only after this many consecutive failures, because fewer may be chance. */
-const FAILURES_MIN = 10
+/** Once no record awaits a retry, a high share of failures counts for this long after the last one. */
+const FAILING_MS = 60_000
 /** Rates that differ by less than this share count as equal, so that noise does not flip the state. */
 const RATE_NOISE = 0.05
 
@@ -60,6 +61,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict' | 'kafka'> {
   readonly isLosing: boolean
   /** The failures since the last success. Unlike `lately`, this survives slow retries and a change of the coordinator. */
   readonly failedInARow: number
+  readonly failures?: FailureTrend | undefined
   /** Compaction or an erasure has removed records of the topic. */
   readonly isRewritten?: boolean
   readonly deadLetterBlocker: DeadLetterBlocker | undefined
@@ -131,6 +133,11 @@ const RULES: readonly Rule[] = [
     isFailing,
     (facts) =>
       `The last ${plural(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
+  ],
+  [
+    'failing',
+    failsOften,
+    ({ failures }) => `About ${Math.round(failures!.share * 100)}% of its recent attempts have failed.`,
   ],
   [
     'held-back',
@@ -290,6 +297,18 @@ function isFailing({ failedInARow, retrying, rerunning, name, config }: Facts): 
   if (failedInARow < FAILURES_MIN) return false
   if (retrying + rerunning > 0 || isWebhookGroup(name)) return true
   return config.deadLetterTopic !== null && failedInARow > (config.maxAttempts ?? 0)
+}
+
+/** Whether a high share of the recent attempts has failed, and nothing shows that this is over. Single successes do not show it. */
+function failsOften({ failures, retrying, rerunning, parked }: Facts): boolean {
+  if (failures?.isHigh !== true) return false
+  if (retrying + rerunning > 0) return true
+  const { attempts, sinceFailureMs, doneInARow } = failures
+  return (
+    attempts >= TELLING_ATTEMPTS &&
+    sinceFailureMs < FAILING_MS &&
+    (parked > 0 || doneInARow < TELLING_ATTEMPTS)
+  )
 }
 
 /** Whether the group seems to have workers. Recent attempts count too, because an HTTP worker is invisible between requests. */

@@ -18,23 +18,25 @@ final class Reasons {
   /** An exception with its causes, or with the first ones that it has suppressed. */
   private static final int PARTS_MAX = 4;
 
+  private static final int FILE_BYTES_MAX = 40;
   private static final int CHAIN_MAX = 100;
   private static final String SEPARATOR = " <- ";
 
   private Reasons() {}
 
-  /** Describes whatever was thrown, such as {@code UncheckedIOException: no mail <- ConnectException: refused}. Never throws. */
+  /** Describes whatever was thrown, such as {@code UncheckedIOException: no mail <- ConnectException: refused (at Mail.java:12)}. Never throws. */
   static String of(Throwable thrown) {
     try {
       String[] parts = chainOf(thrown).stream().map(Reasons::describe).toArray(String[]::new);
+      String place = parts[0].contains(": at ") ? "" : placeOf(thrown);
       // The innermost cause often says most, so a long outer message must not push it out.
-      int leftBytes = BYTES_MAX - SEPARATOR.length() * (parts.length - 1);
+      int leftBytes = BYTES_MAX - place.getBytes(StandardCharsets.UTF_8).length - SEPARATOR.length() * (parts.length - 1);
       int leftCount = parts.length;
       for (int index : IntStream.range(0, parts.length).boxed().sorted(Comparator.comparing(at -> parts[at].length())).toList()) {
         parts[index] = cut(parts[index], leftBytes / leftCount--);
         leftBytes -= parts[index].getBytes(StandardCharsets.UTF_8).length;
       }
-      return String.join(SEPARATOR, parts);
+      return String.join(SEPARATOR, parts) + place;
     } catch (RuntimeException | Error unprintable) {
       return shortened(thrown.getClass().getName());
     }
@@ -42,6 +44,17 @@ final class Reasons {
 
   static String shortened(String reason) {
     return reason == null ? null : cut(reason, BYTES_MAX);
+  }
+
+  /** The first stack frame outside the JDK and this library, in the form that brokers ignore when they count errors. */
+  private static String placeOf(Throwable thrown) {
+    for (StackTraceElement frame : thrown.getStackTrace()) {
+      boolean isLibrary = Stream.of("java.", "jdk.", "sun.", "dev.synod.client.").anyMatch(frame.getClassName()::startsWith);
+      if (!isLibrary && frame.getFileName() != null && frame.getLineNumber() > 0) {
+        return " (at " + cut(frame.getFileName(), FILE_BYTES_MAX) + ":" + frame.getLineNumber() + ")";
+      }
+    }
+    return "";
   }
 
   private static List<Throwable> chainOf(Throwable thrown) {

@@ -14,8 +14,10 @@ public class ReasonsTest {
     for (int depth = 0; depth < 10; depth++) {
       thrown = new IllegalStateException("€".repeat(300), thrown);
     }
+    StackTraceElement inJdk = new StackTraceElement("java.util.Objects", "requireNonNull", "Objects.java", 7);
+    thrown.setStackTrace(new StackTraceElement[] {inJdk, new StackTraceElement("shop.Mail", "send", "Mail.java", 12)});
     String reason = Reasons.of(thrown);
-    assertTrue(reason, reason.startsWith("IllegalStateException: €") && reason.endsWith(" <- IOException: disk full"));
+    assertTrue(reason, reason.startsWith("IllegalStateException: €") && reason.endsWith(" <- IOException: disk full (at Mail.java:12)"));
     assertTrue(reason.getBytes(StandardCharsets.UTF_8).length <= 200);
   }
 
@@ -23,6 +25,7 @@ public class ReasonsTest {
   public void survivesACycleOfCauses() {
     Exception first = new Exception("a");
     first.initCause(new Exception("b", first));
+    first.setStackTrace(new StackTraceElement[0]);
     assertEquals("Exception: a <- Exception: b", Reasons.of(first));
   }
 
