@@ -18,7 +18,7 @@ import { pageOfJobs, unstartedText, waitingCount } from './job-text.ts'
 /** Each row asks for its own state, so pages are short. */
 const PAGE_SIZE = 10
 const REFRESH_MS = 5_000
-/** A page of a search can end early, when the broker has read enough. After so many, the user decides whether to go on. */
+/** A page of a search can end early, when the broker has read enough. After this many, the user decides whether to go on. */
 const SEARCH_PAGES_MAX = 20
 
 type Props = Pick<JobProps, 'group' | 'changeCount' | 'onChoose'>

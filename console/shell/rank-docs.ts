@@ -57,16 +57,21 @@ export class DocsIndex {
       const entry = this.#entries[id as number]!
       scores.set(entry, (score + WEIGHTS.page * (ofPages.get(pageOf(entry)) ?? 0)) * KIND_WEIGHTS[entry.kind])
     }
-    const name = query.trim().toLowerCase()
-    const named = this.#entries.filter(({ title, alias }) =>
-      [title, alias].some((each) => each?.toLowerCase() === name),
-    )
-    // An error code or a whole page comes before a section of the same name.
-    named.sort((a, b) => Number(a.href.includes('#')) - Number(b.href.includes('#')))
+    const named = namedBy(this.#entries, query.trim().toLowerCase())
     return [...new Set([...named, ...bestFirst(scores)])]
       .slice(0, limit)
       .map((entry) => ({ entry, excerpt: excerptOf(entry.text, [...words, ...synonyms]) }))
   }
+}
+
+/** The entries whose title is the query, or begins with a query of several words. */
+function namedBy(entries: readonly SearchEntry[], query: string): SearchEntry[] {
+  const fits = (name = ''): boolean =>
+    name.toLowerCase() === query || (query.includes(' ') && name.toLowerCase().startsWith(`${query} `))
+  // An error code or a whole page comes before a section of the same name.
+  return entries
+    .filter(({ title, alias }) => fits(title) || fits(alias))
+    .sort((a, b) => Number(a.href.includes('#')) - Number(b.href.includes('#')))
 }
 
 function pageOf({ href }: SearchEntry): string {

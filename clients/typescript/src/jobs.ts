@@ -6,11 +6,12 @@ import type { CallOptions } from './options.ts'
 /** Names a job. A receipt and a record both fit. */
 export interface JobId {
   readonly partition: number
-  readonly offset: number
+  /** A receipt lacks it only for a very late duplicate. The call then rejects. */
+  readonly offset?: number
 }
 
 /** What has become of a job. Times are in RFC 3339. */
-export interface JobStatus extends JobId {
+export interface JobStatus extends Required<JobId> {
   /** `finished` does not prove success: it includes jobs that were dismissed, skipped, or moved to the dead-letter topic. */
   readonly state: 'waiting' | 'running' | 'delayed' | 'parked' | 'finished'
   /** Includes a running attempt. It is 0 for a finished job, about which the group keeps nothing. */

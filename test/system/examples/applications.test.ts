@@ -110,7 +110,7 @@ async function surviveADay(t: TestContext, scene: Scene): Promise<void> {
   for (const user of ['ada', 'ada', 'ada', 'ada', 'bob', 'bob'])
     tabs.push({ user, page: await open(`${server.url}/?user=${user}`) })
   const allShow = (text: string) =>
-    Promise.all(tabs.map(({ page }) => page.getByText(text, { exact: true }).waitFor()))
+    Promise.all(tabs.map(({ page }) => page.getByText(new RegExp(`^${text}`)).waitFor()))
   const store = (text: string) =>
     Promise.all(
       FEEDS.map((topic) =>

@@ -18,7 +18,7 @@ class JobId(Protocol):
     def partition(self) -> int: ...
 
     @property
-    def offset(self) -> int: ...
+    def offset(self) -> int | None: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +70,7 @@ class Jobs:
 
     async def get(self, job: JobId) -> JobStatus:
         """Raises `record-not-in-group` if there is no such job, and `offset-trimmed` once retention has deleted it."""
-        path = f"{self._path}/{job.partition:d}@{job.offset:d}"
+        path = f"{self._path}/{job.partition}@{job.offset}"
         return JobStatus.of_json((await self._brokers.request("GET", path, timeout=self._timeout)).json())
 
     async def cancel(self, job: JobId) -> None:

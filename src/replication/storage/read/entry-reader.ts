@@ -28,8 +28,15 @@ const LARGE = { bytesMin: 1024 * 1024, countMax: 32 }
 export class LargeRecords {
   readonly #byLsn = new Map<number, WeakRef<Uint8Array>>()
 
-  find({ run }: RunSlice): Uint8Array | undefined {
-    return this.#byLsn.get(run.lsn)?.deref()
+  /** Reads the journal records of these slices, except for those that are still in memory. */
+  read(journal: KeyValue, slices: readonly RunSlice[], keys: readonly Uint8Array[]) {
+    if (this.#byLsn.size === 0) return readValues(journal, keys)
+    const known = slices.map(({ run }) => this.#byLsn.get(run.lsn)?.deref())
+    const missing = keys.filter((_, at) => known[at] === undefined)
+    return readValues(journal, missing).then((values) => {
+      const loaded = values.values()
+      return known.map((value) => value ?? loaded.next().value)
+    })
   }
 
   note({ run, first, last }: RunSlice, { value, entries }: PersistRecord): void {
@@ -59,16 +66,10 @@ export async function readSlots(source: LogSource, range: SlotRange): Promise<re
   const { journal, index, log, large } = source
   const slices = await locate(index, log, range, source.kept)
   const keys = slices.map((slice) => recordKey(slice.run.lsn))
-  const known = slices.map((slice) => large?.find(slice))
-  const loaded = (
-    await readValues(
-      journal,
-      keys.filter((_, at) => known[at] === undefined),
-    )
-  ).values()
+  const values = await (large?.read(journal, slices, keys) ?? readValues(journal, keys))
   const read: ReadSlot[] = []
   for (const [at, slice] of slices.entries()) {
-    const record = recordOf(log.group, slice, keys[at], known[at] ?? loaded.next().value)
+    const record = recordOf(log.group, slice, keys[at], values[at])
     if (record !== undefined) large?.note(slice, record)
     for (let slot = slice.first; slot <= slice.last; slot++) {
       const before = read.at(-1)

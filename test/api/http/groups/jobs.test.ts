@@ -17,7 +17,7 @@ test('the state and the cancellation of one job', async (t) => {
     )
   const unchanged = (detail: RegExp) => problem('record-unchanged', { detail })
 
-  await t.test('each state is told, and an action that changes nothing says why', async () => {
+  await t.test('each state is reported, and an action that changes nothing says why', async () => {
     const { group, fetch, settle } = await scene([6], QUEUE)
     const { delivery } = await fetch('limit=3')
     await settle({ delivery, done: ['0@0'], failed: [{ record: '0@1', reason: 'full', delayMs: 600_000 }] })
