@@ -18,7 +18,7 @@ console.log(`Three brokers are running. Ctrl-C stops them, and deletes their dat
   Console   ${cluster.urls[0]}
   API key   ${cluster.apiKeys.admin}
 Press Enter to kill one of them for five seconds.\n`)
-await import(`../${name}/server.mjs`)
+import(`../${name}/server.mjs`) // not awaited, because a server's own loop never ends
 
 let kills = 0
 for await (const _ of createInterface(process.stdin)) {

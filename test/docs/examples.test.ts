@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { runInNewContext } from 'node:vm'
 import { exampleFile } from '../../console/docs/render/examples.ts'
 import { snippetsOf } from './snippets.ts'
 
@@ -20,4 +21,9 @@ test('the README of each client shows the producer and the subscriber of example
 
 test('README.md shows examples/live.html', () => {
   assert.deepEqual(programsIn('README.md', 'html'), [textOf('examples/live.html')])
+})
+
+test('with encodeKey of docs/guides/browsers.md, a name cannot become a prefix or another grant', () => {
+  const [line] = /^const encodeKey.*$/m.exec(textOf('docs/guides/browsers.md'))!
+  assert.equal(runInNewContext(`${line}; encodeKey("a* o'b/c@d.org")`), 'a%2A%20o%27b%2Fc%40d.org')
 })

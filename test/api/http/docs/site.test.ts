@@ -12,6 +12,16 @@ import { openGateway } from '../support/open-gateway.ts'
 
 const PAGE_BYTES_MAX = 150_000
 const WITH_PROGRAMS = /^(?:produce(?:Record|Batch)|ingest|subscribe|openSession|fetch)/
+const PAGE_BY_WORD = {
+  SSE: 'reading',
+  CORS: 'browsers',
+  GDPR: 'personal-data',
+  DLQ: 'groups',
+  TTL: 'topics',
+  LLM: 'token-streams',
+  authentication: 'access',
+  'delayed job': 'schedules',
+}
 
 function textOf(html: string): string {
   const entities = { lt: '<', gt: '>', quot: '"', '#39': "'", amp: '&' }
@@ -104,6 +114,15 @@ test('the documentation', async (t) => {
     assert.equal(found('delete a topic')[0], '/docs/api/deleteTopic')
     assert.equal(found('trimPartition')[0], '/docs/api/trimPartition')
     assert.equal(found('how long are records kept?')[0], '/docs/topics#how-long-records-are-kept')
+    const isAnswered = (query: string, names: string) =>
+      found(query).some((href) => names.split(' ').includes(href.replace(/^\/docs\/|#.*/g, '')))
+    for (const [word, page] of Object.entries(PAGE_BY_WORD)) assert.ok(isAnswered(word, page), word)
+    // Each line has a public issue of another project, its title, and the pages that answer it.
+    const lines = readFileSync('test/api/http/docs/questions.tsv', 'utf8').trimEnd().split('\n')
+    const missed = lines
+      .map((line) => line.split('\t'))
+      .filter(([, title, names]) => !isAnswered(title!, names!))
+    assert.ok(missed.length <= lines.length / 5, missed.join('\n'))
     assert.deepEqual([found('xylophone'), found('(*')], [[], []])
   })
 })

@@ -21,7 +21,7 @@ final class GeneratedCase {
     RecordsApi records = new RecordsApi(client.api());
 
     List<Object> lines = List.of(Map.of("host", "a"), Map.of("host", "é"));
-    same(records.produceLines("logs", lines, "/host", null, null, null).getAccepted().intValue(), 2);
+    same(records.produceLines("logs", lines, "/host", null, null, null, null).getAccepted().intValue(), 2);
     same(produce(records, null).getOffset(), 2L);
     check(produce(records, "1h").getSchedule().startsWith("auto-"), "The schedule has no name.");
 
@@ -33,6 +33,6 @@ final class GeneratedCase {
   }
 
   private static ProduceReceipt produce(RecordsApi records, String delay) throws ApiException {
-    return records.produceRecord("logs", "a", null, null, null, delay, null, null, null, null, null, null, null, null, null, null, null);
+    return records.produceRecord("logs", "a", null, null, null, null, delay, null, null, null, null, null, null, null, null, null, null, null);
   }
 }
