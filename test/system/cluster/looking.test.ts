@@ -19,6 +19,7 @@ const VALUES: Record<string, readonly string[]> = {
   group: [...GROUPS, 'missing'],
   partition: ['0'],
   offset: ['3'],
+  record: ['0@0', '0@3', '0@99'],
   key: ['b'],
   schedule: ['daily'],
   webhook: ['missing'],
