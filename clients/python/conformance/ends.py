@@ -25,7 +25,7 @@ async def ends(client: SynodClient) -> None:
 
 
 async def _short_streams(client: SynodClient) -> None:
-    await client.create_topic("ends-answers", partitions=2, config={"keyIndex": True})
+    await client.create_topic("ends-answers", partitions=1, config={"keyIndex": True})
     writer = client.writer("ends-answers", "a")
     for number in range(1_500):
         writer.write(NewRecord.json(number))
