@@ -91,7 +91,7 @@ func (c *credentials) replace(ctx context.Context, stale int64) error {
 	if err == nil {
 		err = c.set(text, number)
 	}
-	// The cancellation of one caller is no reason for the others to fail.
+	// If this caller was cancelled, the waiting callers ask for a token themselves.
 	if ctx.Err() == nil {
 		c.answeredAt, c.failure = time.Now(), err
 	}

@@ -26,7 +26,7 @@ export interface BrokerRequest extends CallOptions {
   readonly body?: string | Uint8Array<ArrayBuffer>
   /** Whether the request is idempotent. Only then is it retried after an unknown outcome. */
   readonly isRepeatable: boolean
-  /** The caller expects `forbidden`, so that is no reason for a new token. */
+  /** The caller expects `forbidden`, so the client keeps its token after that error. */
   readonly mayLackGrant?: boolean
   /** With 'stream', the body is not buffered, and the timeouts apply only until the headers arrive. */
   readonly bodyForm?: 'whole' | 'stream'

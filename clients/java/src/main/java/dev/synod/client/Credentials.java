@@ -152,7 +152,7 @@ final class Credentials implements Interceptor {
       failure = null;
       return fresh;
     } catch (Exception cause) {
-      // The interruption of one caller is no reason for the others to fail.
+      // If this caller was interrupted, the waiting callers ask for a token themselves.
       failure = cause instanceof InterruptedException ? null : cause;
       throw cause;
     } finally {
